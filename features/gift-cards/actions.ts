@@ -21,7 +21,7 @@ import { findRestMin } from './rest.ts'
 import { giftCardsOf } from './service.ts'
 
 /** A card to issue. */
-export type NewCard = Parameters<ReturnType<typeof giftCardsOf>['issue']>[0]['cards'][number]
+type NewCard = Parameters<ReturnType<typeof giftCardsOf>['issue']>[0]['cards'][number]
 type SoldCard = Omit<NewCard, 'code'> & {
   readonly email?: string | undefined
   readonly code?: string | undefined

@@ -88,116 +88,149 @@ const previewQuery = query('gift-card-preview', {
  * Reads cards from the voters, and changes them in the log. All methods can throw `no-primary`, and those
  * that change something also `outcome-unknown`.
  */
-export function createGiftCardService(context: Core<GiftCardRows>) {
-  const { clock, log, random, reports, shop } = context
-  const { giftCards } = shop
-  log.handleQuery(cardQuery, ({ id, hash }) => {
-    const card = id === undefined ? giftCards.find(hash) : giftCards.get(id)
-    return card && toGiftCard(shop, card)
-  })
-  log.handleQuery(seedQuery, ({ id }) => {
-    const card = giftCards.get(id)
-    return card && isRevealable(card) ? { ...card.secret, codeRequest: card.codeRequest } : null
-  })
-  log.handleQuery(pageQuery, (request) => {
-    const { items, next } = giftCards.page(request)
-    return { items: items.map((card) => toGiftCard(shop, card)), next }
-  })
-  log.handleQuery(movementsQuery, (request) => giftCards.pageMovements(request))
-  log.handleQuery(sumsQuery, (period) => reports.run(monthReport, period))
-  log.handleQuery(previewQuery, (body) =>
-    body.cards.map((wanted) => {
-      const checked = checkNew(shop, wanted, body)
-      const known = giftCards.get(checked.id)
-      return { ...checked, card: known === null ? undefined : toGiftCard(shop, known) }
-    }),
-  )
-  log.handleQuery(refundQuery, ({ order, amount }) => planRefund(shop, shop.orders.read(order), amount))
-  log.handleQuery(cardsOfPerson, ({ emailKey, afterId }) => findHolders(giftCards, clock, emailKey, afterId))
-  return {
-    start(): void {
-      attendCards(context)
-      examineImportedCodes(context)
-    },
+export class GiftCardService {
+  readonly #context: Core<GiftCardRows>
 
-    /** Returns whether the shop has ever issued a card. Every node knows that without asking another. */
-    hasAny: (): boolean => shop.settings.get(usedSettingName) !== null,
-
-    /**
-     * Returns a card.
-     * @throws `not-found`
-     */
-    async get(id: OrderId): Promise<GiftCard> {
-      return requireFound(await log.query(cardQuery, { id, hash: '' }), 'there is no such gift card')
-    },
-
-    /**
-     * Returns the card whose code has this hash, or null. Without a primary, the result may be outdated, so
-     * that a shopper can still place an order, which then waits.
-     */
-    find: (hash: string): Promise<GiftCard | null> =>
-      log.query(cardQuery, { hash }, { timeoutMs: lookupTimeoutMs }).catch((error: unknown) => {
-        rethrowUnless(error, 'no-primary')
-        return log.query(cardQuery, { hash }, { isLinearizable: false })
+  constructor(context: Core<GiftCardRows>) {
+    this.#context = context
+    const { clock, log, reports, shop } = context
+    const { giftCards } = shop
+    log.handleQuery(cardQuery, ({ id, hash }) => {
+      const card = id === undefined ? giftCards.find(hash) : giftCards.get(id)
+      return card && toGiftCard(shop, card)
+    })
+    log.handleQuery(seedQuery, ({ id }) => {
+      const card = giftCards.get(id)
+      return card && isRevealable(card) ? { ...card.secret, codeRequest: card.codeRequest } : null
+    })
+    log.handleQuery(pageQuery, (request) => {
+      const { items, next } = giftCards.page(request)
+      return { items: items.map((card) => toGiftCard(shop, card)), next }
+    })
+    log.handleQuery(movementsQuery, (request) => giftCards.pageMovements(request))
+    log.handleQuery(sumsQuery, (period) => reports.run(monthReport, period))
+    log.handleQuery(previewQuery, (body) =>
+      body.cards.map((wanted) => {
+        const checked = checkNew(shop, wanted, body)
+        const known = giftCards.get(checked.id)
+        return { ...checked, card: known === null ? undefined : toGiftCard(shop, known) }
       }),
+    )
+    log.handleQuery(refundQuery, ({ order, amount }) => planRefund(shop, shop.orders.read(order), amount))
+    log.handleQuery(cardsOfPerson, ({ emailKey, afterId }) =>
+      findHolders(giftCards, clock, emailKey, afterId),
+    )
+  }
 
-    /** Returns what cards would get of a refund of a stored order. */
-    previewRefund: (order: OrderId, amount: number) => log.query(refundQuery, { order, amount }),
+  start(): void {
+    attendCards(this.#context)
+    examineImportedCodes(this.#context)
+  }
 
-    /** Returns a page of cards, newest first. */
-    async list({ email, ...wanted }: CardQuery) {
-      // An older voter would ignore this filter, and no card is marked before the upgrade is finalized.
-      if (wanted.isGuessable && !log.supports({ level: 5 })) return { items: [], next: null }
-      return await log.query(pageQuery, { ...wanted, email: email && toComparableEmail(email) })
-    },
+  /** Returns whether the shop has ever issued a card. Every node knows that without asking another. */
+  hasAny(): boolean {
+    return this.#context.shop.settings.get(usedSettingName) !== null
+  }
 
-    /** Returns a page of movements, newest first. */
-    listMovements: (wanted: MovementQuery) => log.query(movementsQuery, wanted),
+  /**
+   * Returns a card.
+   * @throws `not-found`
+   */
+  async get(id: OrderId): Promise<GiftCard> {
+    return requireFound(
+      await this.#context.log.query(cardQuery, { id, hash: '' }),
+      'there is no such gift card',
+    )
+  }
 
-    /** Sums a period's movements. `from` is inclusive, `to` exclusive, and both are like `formatInstant`. */
-    sum: (period: { from: string; to: string }): Promise<MovementSum[]> =>
-      log.query(sumsQuery, period, { isReport: true }),
+  /**
+   * Returns the card whose code has this hash, or null. Without a primary, the result may be outdated, so that
+   * a shopper can still place an order, which then waits.
+   */
+  find(hash: string): Promise<GiftCard | null> {
+    const { log } = this.#context
+    return log.query(cardQuery, { hash }, { timeoutMs: lookupTimeoutMs }).catch((error: unknown) => {
+      rethrowUnless(error, 'no-primary')
+      return log.query(cardQuery, { hash }, { isLinearizable: false })
+    })
+  }
 
-    /** Issues cards, and returns what has become of each. */
-    issue: (body: IssueBody) => log.submit(issueCards, body),
+  /** Returns what cards would get of a refund of a stored order. */
+  previewRefund(order: OrderId, amount: number) {
+    return this.#context.log.query(refundQuery, { order, amount })
+  }
 
-    /** Returns what `issue` would return, with each `card` that exists already. */
-    previewIssue: (body: IssueBody) => log.query(previewQuery, body),
+  /** Returns a page of cards, newest first. */
+  async list({ email, ...wanted }: CardQuery) {
+    const { log } = this.#context
+    // An older voter would ignore this filter, and no card is marked before the upgrade is finalized.
+    if (wanted.isGuessable && !log.supports({ level: 5 })) return { items: [], next: null }
+    return await log.query(pageQuery, { ...wanted, email: email && toComparableEmail(email) })
+  }
 
-    /**
-     * Changes a card's balance, once per reference.
-     * @throws `not-found`, `key-reused`, or `gift-card-changed` with the `balance` that the card can pay
-     */
-    move: (body: MoveBody): Promise<Movement> => log.submit(moveBalance, body),
+  /** Returns a page of movements, newest first. */
+  listMovements(wanted: MovementQuery) {
+    return this.#context.log.query(movementsQuery, wanted)
+  }
 
-    /**
-     * Closes a card. Idempotent.
-     * @throws `not-found`
-     */
-    async close(body: CloseBody): Promise<void> {
-      await log.submit(closeCard, body)
-    },
+  /** Sums a period's movements. `from` is inclusive, `to` exclusive, and both are like `formatInstant`. */
+  sum(period: { from: string; to: string }): Promise<MovementSum[]> {
+    return this.#context.log.query(sumsQuery, period, { isReport: true })
+  }
 
-    /**
-     * Ends a card's codes, once per `command`. `revealCode` then makes the new one.
-     * @throws `not-found`, `conflict` if the card is closed
-     */
-    async replace(body: ReplaceBody, command?: CommandId): Promise<void> {
-      await log.propose(replaceCode, command, body)
-    },
+  /** Issues cards, and returns what has become of each. */
+  issue(body: IssueBody) {
+    return this.#context.log.submit(issueCards, body)
+  }
 
-    /**
-     * Pays what is due for an order with a card, once per `command`. The result has no personal data.
-     * @throws `not-found`, `precondition-failed`, `conflict`, `gift-card-changed`
-     */
-    pay: (body: PayBody, command?: CommandId): Promise<OrderRecord> => log.propose(payOrder, command, body),
+  /** Returns what `issue` would return, with each `card` that exists already. */
+  previewIssue(body: IssueBody) {
+    return this.#context.log.query(previewQuery, body)
+  }
 
-    /** Returns the seed of a card's code, which is absent before its first code. Null if none can be shown. */
-    getSeed: (id: OrderId) => log.query(seedQuery, { id }),
+  /**
+   * Changes a card's balance, once per reference.
+   * @throws `not-found`, `key-reused`, or `gift-card-changed` with the `balance` that the card can pay
+   */
+  move(body: MoveBody): Promise<Movement> {
+    return this.#context.log.submit(moveBalance, body)
+  }
 
-    createSeed: (): string => random.bytes(16).toHex(),
+  /**
+   * Closes a card. Idempotent.
+   * @throws `not-found`
+   */
+  async close(body: CloseBody): Promise<void> {
+    await this.#context.log.submit(closeCard, body)
+  }
 
-    /** Gives a card a code, and returns false if another node was faster. */
-    addCode: (body: CodeBody): Promise<boolean> => log.submit(addCode, body),
+  /**
+   * Ends a card's codes, once per `command`. `revealCode` then makes the new one.
+   * @throws `not-found`, `conflict` if the card is closed
+   */
+  async replace(body: ReplaceBody, command?: CommandId): Promise<void> {
+    await this.#context.log.propose(replaceCode, command, body)
+  }
+
+  /**
+   * Pays what is due for an order with a card, once per `command`. The result has no personal data.
+   * @throws `not-found`, `precondition-failed`, `conflict`, `gift-card-changed`
+   */
+  pay(body: PayBody, command?: CommandId): Promise<OrderRecord> {
+    return this.#context.log.propose(payOrder, command, body)
+  }
+
+  /** Returns the seed of a card's code, which is absent before its first code. Null if none can be shown. */
+  getSeed(id: OrderId) {
+    return this.#context.log.query(seedQuery, { id })
+  }
+
+  createSeed(): string {
+    return this.#context.random.bytes(16).toHex()
+  }
+
+  /** Gives a card a code, and returns false if another node was faster. */
+  addCode(body: CodeBody): Promise<boolean> {
+    return this.#context.log.submit(addCode, body)
   }
 }

@@ -7,7 +7,7 @@ import { addCode, closeCard, issueCards, moveBalance, replaceCode } from './comm
 import { eraseCards, personalData } from './erasure.ts'
 import { giftCardEventTypes, giftCardSchema, storedCardSchema } from './gift-card.ts'
 import { GiftCardTable, type GiftCardRows } from './gift-cards-table.ts'
-import { createGiftCardService } from './gift-cards.ts'
+import { GiftCardService } from './gift-cards.ts'
 import { examineCodes } from './guessable.ts'
 import { attendCard } from './job.ts'
 import { createHooks, payOrder } from './payments.ts'
@@ -92,5 +92,5 @@ export const giftCardsModule = defineModule({
     },
   },
   personalData,
-  create: (core) => ({ giftCards: createGiftCardService(core) }),
+  create: (core) => ({ giftCards: new GiftCardService(core) }),
 })

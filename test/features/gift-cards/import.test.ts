@@ -21,7 +21,7 @@ const [first, second] = ['7M2K-QX9D-04RT-HV5B', 'W3ZP-8NCF-6YGA-JE1S']
 async function start() {
   const shop = await startCardShop()
   const { app } = shop
-  await app.node.currency.put(zloty, 0)
+  await app.node.currency.put(zloty)
   const load = async (file: string | Buffer, query = '') => {
     const request = { headers: asAdmin, type: 'text/csv', body: new Uint8Array(Buffer.from(file)) }
     return JSON.parse((await fetchFrom(app, `/api/admin/gift-cards/import${query}`, request)).text) as Report

@@ -162,8 +162,10 @@ const cancelled: Compose = (shop, order, number) => {
   const reason =
     kind === 'expired' ? expiryTexts[explainExpiry(shop, order)] : by === 'user' ? 'asked' : 'text'
   const { lines } = getCurrent({ ...order, ...getOrderAtRevision(order, index) })
-  // Gift cards get their share back at once, and the section about that refund says what is still due.
-  const owesRefund = listCardShares([order]).some(({ amount }) => amount > 0) ? [] : refundDue(i18n, order)
+  // Open gift cards get their share back at once, and the section about that refund says what is still due.
+  // Money has then moved, so the order has no `dueRefund`.
+  const hasCardRefund = !order.dueRefund && listCardShares([order]).some(({ amount }) => amount > 0)
+  const owesRefund = hasCardRefund ? [] : refundDue(i18n, order)
   const owesNothing = paragraph(getLedger(order).paid === 0 ? i18n.t('mail.cancelled.unpaid') : '')
   return {
     ...opening(i18n, 'cancelled', { number }),

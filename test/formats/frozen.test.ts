@@ -41,6 +41,10 @@ const agreedChanges = new Set([
   'order-summary response.properties.lookedAt',
   'order-summary response.properties.isComplete',
   'order-summary response.required.toPrepare',
+  // The gifts make a hash longer. A node of 1.0.0 refuses only one that also has hundreds of lines or long ids.
+  'order-place request.properties.request.properties.hash.maxLength',
+  // Zod now names the format differently. Its patterns are the same.
+  'checkout.configure.body.properties.settings.properties.taxRates.items.properties.firstDay.format',
 ])
 
 /** Returns the paths at which `now` differs from `released`, apart from what was added where it `mayGrow`. */

@@ -142,7 +142,7 @@ const oneMug = { lines: [{ line: 0, quantity: 1 }] }
 test.for([
   ['refunds', { amount: euros(500) }, { amount: euros(500), isStoreCredit: true }],
   ['refunds', { amount: euros(500), isStoreCredit: true }, { amount: euros(500) }],
-  ['refunds', oneMug, { amount: euros(1_200) }],
+  ['refunds', oneMug, { amount: euros(1_100) }],
   ['refunds', oneMug, { ...oneMug, restock: false }],
   ['credits', { ...oneMug, isReturn: true }, { ...oneMug, isReturn: true, awaitsReturn: true }],
   ['shipments', { ...oneMug, tracking: 'A' }, { ...oneMug, tracking: 'B' }],

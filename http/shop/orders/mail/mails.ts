@@ -155,7 +155,7 @@ function exchangeCancelled(i18n: I18n, order: OrderRecord, { number }: { readonl
 
 const expiryTexts = { withdrawn: 'asked', unconfirmed: 'text', failed: 'failed', unpaid: 'expired' } as const
 
-const cancelled: Compose = (shop, order, number) => {
+const cancelled: Compose = (shop, order: MailedOrder, number) => {
   const { i18n } = shop
   const { kind, by, index } = getLatest(order)
   // A refund or a credit can cancel the order too, and then gets the same text as a cancellation by staff.

@@ -47,7 +47,11 @@ export function hasRemoteImages(fields: ProductFields): boolean {
 
 /** Returns the distinct URLs of a product's images at other hosts. */
 export function findRemoteUrls(fields: ProductFields): Set<string> {
-  return new Set(listSources(fields).flatMap((src) => toRemoteUrl(src) ?? []))
+  return new Set(
+    listSources(fields)
+      .map(toRemoteUrl)
+      .filter((url) => url !== null),
+  )
 }
 
 /** Returns the key of a remote image: a 96-bit hash of its URL, which is short and reveals no credentials. */

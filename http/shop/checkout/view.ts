@@ -252,15 +252,8 @@ function checkoutForm(checkout: PricedCheckout, feedback: Feedback): Html {
     isLimited,
     codeOrder: codeError?.order,
   })
-  return html`<form
-    class="checkout"
-    method="post"
-    action="/checkout"
-    novalidate
-    data-live="${live}"
-    data-user="${cart.user}"
-    data-guest="${String(isGuest(cart.user))}"
-  >
+  const data = html`data-live="${live}" data-user="${cart.user}" data-guest="${String(isGuest(cart.user))}"`
+  return html`<form class="checkout" method="post" action="/checkout" novalidate ${data}>
     ${hidden({ key })} ${defaultButton(checkout)} ${isRepeat ? '' : totalPreview(checkout)}
     ${shortageNotice(checkout, [...checkout.shortages, ...shortages])}
     <div id="unpaid">${unpaidNotices}</div>

@@ -42,80 +42,89 @@ const freeEmailsQuery = query('free-emails', {
  * Reads customers from the voters, stores the staff's notes, and verifies the e-mail addresses of accounts.
  * Each method may throw `no-primary`.
  */
-export function createCustomerService({ log, random, reports, shop }: Core<NoteRows>) {
-  log.handleQuery(freeEmailsQuery, ({ emails }) => emails.map((email) => isImportable(shop, email)))
-  log.handleQuery(customersQuery, (request) => reports.run(customerReport, request))
-  log.handleQuery(notesQuery, ({ order }) => shop.notes.list(order).filter((note) => !note.isAboutCustomer))
-  const list = (request: CustomerQuery): Promise<CustomerPage> =>
-    log.query(customersQuery, request, { isReport: true })
-  return {
-    /**
-     * Returns a page of customers, those with the latest order first.
-     * @throws `invalid-request` for a cursor of another list
-     */
-    list,
+export class CustomerService {
+  readonly #context: Core<NoteRows>
 
-    /**
-     * Returns the customer of an order or an account.
-     * @throws `not-found`
-     */
-    async get(id: string): Promise<Customer> {
-      const [customer] = subjectSchema.safeParse(id).success ? (await list({ id, limit: 1 })).items : []
-      return requireFound(customer, 'there is no such customer')
-    },
+  constructor(context: Core<NoteRows>) {
+    this.#context = context
+    const { log, reports, shop } = context
+    log.handleQuery(freeEmailsQuery, ({ emails }) => emails.map((email) => isImportable(shop, email)))
+    log.handleQuery(customersQuery, (request) => reports.run(customerReport, request))
+    log.handleQuery(notesQuery, ({ order }) => shop.notes.list(order).filter((note) => !note.isAboutCustomer))
+  }
 
-    /**
-     * Creates accounts for a batch of imported customers, and returns for each customer whether an account was
-     * created. A retry with the same `id` has no further effect.
-     */
-    async import(batch: readonly ImportedCustomer[], id: CommandId, by: string): Promise<boolean[]> {
-      const customers = batch.map((customer) => ({
-        ...customer,
-        id: createAccountId(random.bytes(16)),
-        email: cleanEmail(customer.email),
-      }))
-      return await log.propose(importCustomers, id, { customers, by })
-    },
+  /**
+   * Returns a page of customers, those with the latest order first.
+   * @throws `invalid-request` for a cursor of another list
+   */
+  list(request: CustomerQuery): Promise<CustomerPage> {
+    return this.#context.log.query(customersQuery, request, { isReport: true })
+  }
 
-    /** Returns for each customer whether `import` would create an account, without changing anything. */
-    previewImport: (batch: readonly ImportedCustomer[]): Promise<boolean[]> =>
-      log.query(freeEmailsQuery, { emails: batch.map((customer) => customer.email) }),
+  /**
+   * Returns the customer of an order or an account.
+   * @throws `not-found`
+   */
+  async get(id: string): Promise<Customer> {
+    const [customer] = subjectSchema.safeParse(id).success ? (await this.list({ id, limit: 1 })).items : []
+    return requireFound(customer, 'there is no such customer')
+  }
 
-    /** Returns the notes on an order, newest first. */
-    listNotes: (order: OrderId): Promise<Note[]> => log.query(notesQuery, { order }),
+  /**
+   * Creates accounts for a batch of imported customers, and returns for each customer whether an account was
+   * created. A retry with the same `id` has no further effect.
+   */
+  async import(batch: readonly ImportedCustomer[], id: CommandId, by: string): Promise<boolean[]> {
+    const customers = batch.map((customer) => ({
+      ...customer,
+      id: createAccountId(this.#context.random.bytes(16)),
+      email: cleanEmail(customer.email),
+    }))
+    return await this.#context.log.propose(importCustomers, id, { customers, by })
+  }
 
-    /**
-     * Adds a note and returns its id. A retry with the same `command` id adds no second note.
-     * @throws `not-found`, or `conflict` if the order or account has too many notes
-     */
-    addNote: (note: Omit<Note, 'id' | 'at'>, command?: CommandId): Promise<number> =>
-      log.propose(addNote, command, note),
+  /** Returns for each customer whether `import` would create an account, without changing anything. */
+  previewImport(batch: readonly ImportedCustomer[]): Promise<boolean[]> {
+    return this.#context.log.query(freeEmailsQuery, { emails: batch.map((customer) => customer.email) })
+  }
 
-    /**
-     * Deletes a note. If `authorId` is given, the note must have been written by that author.
-     * @throws `not-found` if the note's `isAboutCustomer` differs from the argument, or `forbidden` if it has
-     * another author
-     */
-    async deleteNote(id: number, isAboutCustomer: boolean, authorId?: string): Promise<void> {
-      await log.submit(deleteNote, { id, isAboutCustomer, authorId })
-    },
+  /** Returns the notes on an order, newest first. */
+  listNotes(order: OrderId): Promise<Note[]> {
+    return this.#context.log.query(notesQuery, { order })
+  }
 
-    /**
-     * Publishes the event `account.verification-requested`, which triggers the e-mail with the verification
-     * link. The request counts toward the same limit as the account's password resets.
-     */
-    async requestVerification(user: UserId, client: string, locale?: string, id?: CommandId): Promise<void> {
-      const body = { user, client, locale, isVerification: true } as const
-      await log.propose(recordPasswordReset, id, body)
-    },
+  /**
+   * Adds a note and returns its id. A retry with the same `command` id adds no second note.
+   * @throws `not-found`, or `conflict` if the order or account has too many notes
+   */
+  addNote(note: Omit<Note, 'id' | 'at'>, command?: CommandId): Promise<number> {
+    return this.#context.log.propose(addNote, command, note)
+  }
 
-    /**
-     * Marks an account's e-mail address as verified. `since` is the account's `sessionsSince` from the
-     * verification link.
-     * @throws `forbidden` if the account's sessions were revoked after the link was issued
-     */
-    async verifyEmail(user: UserId, since: LogIndex): Promise<void> {
-      await log.submit(verifyEmail, { user, since })
-    },
+  /**
+   * Deletes a note. If `authorId` is given, the note must have been written by that author.
+   * @throws `not-found` if the note's `isAboutCustomer` differs from the argument, or `forbidden` if it has
+   * another author
+   */
+  async deleteNote(id: number, isAboutCustomer: boolean, authorId?: string): Promise<void> {
+    await this.#context.log.submit(deleteNote, { id, isAboutCustomer, authorId })
+  }
+
+  /**
+   * Publishes the event `account.verification-requested`, which triggers the e-mail with the verification
+   * link. The request counts toward the same limit as the account's password resets.
+   */
+  async requestVerification(user: UserId, client: string, locale?: string, id?: CommandId): Promise<void> {
+    const body = { user, client, locale, isVerification: true } as const
+    await this.#context.log.propose(recordPasswordReset, id, body)
+  }
+
+  /**
+   * Marks an account's e-mail address as verified. `since` is the account's `sessionsSince` from the
+   * verification link.
+   * @throws `forbidden` if the account's sessions were revoked after the link was issued
+   */
+  async verifyEmail(user: UserId, since: LogIndex): Promise<void> {
+    await this.#context.log.submit(verifyEmail, { user, since })
   }
 }

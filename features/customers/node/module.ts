@@ -1,7 +1,7 @@
 import { defineModule } from '#node/core/module.ts'
 import { baseline } from '#node/core/sqlite/migrations.ts'
 import { ordersModule } from '#node/shop/orders/module.ts'
-import { createCustomerService } from './customers.ts'
+import { CustomerService } from './customers.ts'
 import { importCustomers } from './import.ts'
 import { addNote, deleteNote, NoteTable } from './notes.ts'
 
@@ -48,5 +48,5 @@ export const customersModule = defineModule({
   ],
   rows: (database) => ({ notes: new NoteTable(database) }),
   commands: [addNote, deleteNote, importCustomers],
-  create: (core) => ({ customers: createCustomerService(core) }),
+  create: (core) => ({ customers: new CustomerService(core) }),
 })

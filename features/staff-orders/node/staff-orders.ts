@@ -40,79 +40,88 @@ function hashChoices({ paymentMethod, locale }: Choices): string {
 }
 
 /** Creates, edits and exchanges orders for staff. The returned orders have no personal data. */
-export function createStaffOrderService(context: Core<OrderRows>) {
-  const { clusterTime, log, stores } = context
-  const withDay = (draft: Draft) => ({ ...draft, today: readToday(context) })
-  log.handleQuery(previewQuery, async (draft) => {
-    await stores.shop.products.preloadInSlices(draft.lines, context.clock)
-    const subject = loadSubject(stores.shop, draft)
-    if (subject === null) return null
-    const plan = planDraft(stores.shop, subject, formatInstant(clusterTime.calendarMs()))
-    const { lines, parts, items, current, shippingOptions, credited, balance, rejection } = plan
-    return {
-      conversion: subject.conversion,
-      lines,
-      origins: parts.map((part) => part.origin),
-      quote: items.quote,
-      current,
-      shippingOptions: [...shippingOptions],
-      credited,
-      balance,
-      rejection,
-    }
-  })
+export class StaffOrderService {
+  readonly #context: Core<OrderRows>
 
-  return {
-    /**
-     * Prices and checks a draft, and changes nothing.
-     * @throws `not-found` for an unknown order, `no-primary`
-     */
-    async preview(draft: Draft): Promise<Preview> {
-      return requireFound(
-        await log.query(previewQuery, draft, { prefersPrimary: true }),
-        'there is no such order',
-      )
-    },
+  constructor(context: Core<OrderRows>) {
+    this.#context = context
+    const { clusterTime, log, stores } = context
+    log.handleQuery(previewQuery, async (draft) => {
+      await stores.shop.products.preloadInSlices(draft.lines, context.clock)
+      const subject = loadSubject(stores.shop, draft)
+      if (subject === null) return null
+      const plan = planDraft(stores.shop, subject, formatInstant(clusterTime.calendarMs()))
+      const { lines, parts, items, current, shippingOptions, credited, balance, rejection } = plan
+      return {
+        conversion: subject.conversion,
+        lines,
+        origins: parts.map((part) => part.origin),
+        quote: items.quote,
+        current,
+        shippingOptions: [...shippingOptions],
+        credited,
+        balance,
+        rejection,
+      }
+    })
+  }
 
-    /**
-     * Creates an order or an exchange, once per idempotency `key` of the staff member `by`.
-     * @param chosen What the request itself has named, where the draft has the shop's defaults.
-     * @throws `conflict` with `errors` by field, `total-changed`, `key-reused` with the `order` of that key,
-     * `not-found`, `precondition-failed`, `no-primary`, `outcome-unknown`
-     */
-    async create(draft: Draft, key: string, by: string, chosen: Choices = draft): Promise<OrderRecord> {
-      const id = computeOrderId(`staff ${by}` as UserId, key)
-      return await log.submit(createOrder, {
-        id,
-        draft: withDay(draft),
-        hash: hashDraft(draft) + (log.supports({ level: 5 }) ? hashChoices(chosen) : ''),
-        by,
-      })
-    },
+  /**
+   * Prices and checks a draft, and changes nothing.
+   * @throws `not-found` for an unknown order, `no-primary`
+   */
+  async preview(draft: Draft): Promise<Preview> {
+    return requireFound(
+      await this.#context.log.query(previewQuery, draft, { prefersPrimary: true }),
+      'there is no such order',
+    )
+  }
 
-    /**
-     * Replaces the items of the order `draft.edit`. Repeating the same edit of the same revision has no further
-     * effect. Throws the same errors as `create`.
-     */
-    edit: (draft: Draft & { edit: { revision: number } }, by: string): Promise<OrderRecord> =>
-      log.submit(editOrder, { draft: withDay(draft), hash: hashDraft(draft), by }),
+  /**
+   * Creates an order or an exchange, once per idempotency `key` of the staff member `by`.
+   * @param chosen What the request itself has named, where the draft has the shop's defaults.
+   * @throws `conflict` with `errors` by field, `total-changed`, `key-reused` with the `order` of that key,
+   * `not-found`, `precondition-failed`, `no-primary`, `outcome-unknown`
+   */
+  async create(draft: Draft, key: string, by: string, chosen: Choices = draft): Promise<OrderRecord> {
+    const id = computeOrderId(`staff ${by}` as UserId, key)
+    return await this.#context.log.submit(createOrder, {
+      id,
+      draft: this.#withDay(draft),
+      hash: hashDraft(draft) + (this.#context.log.supports({ level: 5 }) ? hashChoices(chosen) : ''),
+      by,
+    })
+  }
 
-    /**
-     * Changes how an unpaid order will be paid. Idempotent.
-     * @throws `conflict`, `not-found`, `precondition-failed`, `no-primary`, `outcome-unknown`
-     */
-    setPaymentMethod: (
-      base: NonNullable<Draft['edit']>,
-      paymentMethod: PaymentMethod,
-      by: string,
-    ): Promise<OrderRecord> => log.submit(setPaymentMethod, { ...base, paymentMethod, by }),
+  /**
+   * Replaces the items of the order `draft.edit`. Repeating the same edit of the same revision has no further
+   * effect. Throws the same errors as `create`.
+   */
+  edit(draft: Draft & { edit: { revision: number } }, by: string): Promise<OrderRecord> {
+    return this.#context.log.submit(editOrder, { draft: this.#withDay(draft), hash: hashDraft(draft), by })
+  }
 
-    /**
-     * E-mails the customer how to pay the amount due. Calls with the same `command` id send only one e-mail.
-     * @throws `conflict`, `not-found`, `no-primary`
-     */
-    async requestPayment(order: OrderId, command?: CommandId): Promise<void> {
-      await log.propose(requestPayment, command, { order })
-    },
+  /**
+   * Changes how an unpaid order will be paid. Idempotent.
+   * @throws `conflict`, `not-found`, `precondition-failed`, `no-primary`, `outcome-unknown`
+   */
+  setPaymentMethod(
+    base: NonNullable<Draft['edit']>,
+    paymentMethod: PaymentMethod,
+    by: string,
+  ): Promise<OrderRecord> {
+    return this.#context.log.submit(setPaymentMethod, { ...base, paymentMethod, by })
+  }
+
+  /**
+   * E-mails the customer how to pay the amount due. Calls with the same `command` id send only one e-mail.
+   * @throws `conflict`, `not-found`, `no-primary`
+   */
+  async requestPayment(order: OrderId, command?: CommandId): Promise<void> {
+    await this.#context.log.propose(requestPayment, command, { order })
+  }
+
+  #withDay<Given extends Draft>(draft: Given): Given {
+    return { ...draft, today: readToday(this.#context) }
   }
 }

@@ -7,6 +7,7 @@ import {
   createCurrencyReader,
   currencyTitles,
   isCurrencyCode,
+  isMinorUnit,
   namesCurrency,
   type CurrencyReader,
 } from '#http/core/csv/currencies.ts'
@@ -195,6 +196,10 @@ class CardReader {
     const statuses = this.#statusColumns.map((column) => readStatus(this.#table, row, column, this.#now))
     if (statuses.includes('ended')) return null
     const stated = this.#listCurrencies(row, this.#columns.balance)
+    if (stated.some(isMinorUnit))
+      throw row.toError(
+        'the balance is in cents; write it with decimals, such as 50.00, under the title Balance',
+      )
     const { currency: currencies } = this.#shop.node
     const fitting = currencies
       .listOffered()
@@ -202,7 +207,7 @@ class CardReader {
     // The shop's own currency comes first, and applies if the file states none.
     const [currency = currencies.own().code] = fitting
     const read = readAmount(this.#table, row, this.#columns.balance, currencies.resolve(currency))
-    if (isMessage(read)) throw row.toError('the balance is not an amount of money')
+    if (isMessage(read)) throw row.toError('the balance is not an amount of money, or is negative')
     if (read.amount === 0) return null
     if (statuses.includes('spent'))
       throw row.toError('the card is marked as spent, but has a balance; write active or disabled')

@@ -54,6 +54,11 @@ export function isCurrency(unit: string): boolean {
   return currencySign.test(unit) || currencyName.test(unit) || findIsoCurrency(unit.toUpperCase()) !== null
 }
 
+/** Returns whether a text names a minor unit, such as `cents`. */
+export function isMinorUnit(text: string): boolean {
+  return minorUnit.test(text)
+}
+
 /** Returns whether a text is an ISO 4217 code that is not also a word. */
 export function isCurrencyCode(text: string): boolean {
   return /^[A-Z]{3}$/.test(text) && !commonWord.test(text) && findIsoCurrency(text) !== null
@@ -66,7 +71,7 @@ function findInTitle(title: string): string | undefined {
   const isCode = (word: string): boolean =>
     findIsoCurrency(word.toUpperCase()) !== null && (!commonWord.test(word) || title.includes(`(${word})`))
   return (
-    words.find((word) => minorUnit.test(word)) ??
+    words.find(isMinorUnit) ??
     words.find(isCode) ??
     words.find((word) => signInTitle.test(word) || currencyName.test(word))
   )

@@ -149,7 +149,7 @@ test('a card has the currency that a column, a title or its balance states', asy
     ['Balance,Ccy', '500.00,PLN', '50000 PLN', 'columns=currency=Ccy'],
     ['Balance (USD)', '500.00', 'currencies, which are EUR'],
     ['Balance (PLN),Currency', '500.00,EUR', 'currencies'],
-    ['balance_cents', '50000', 'currencies'],
+    ['balance_cents', '50000', 'is in cents'],
   ])
     expect.soft(await preview(`Code,${titles}\n${first},${cells}\n`, query), titles).toContain(expected)
 })

@@ -130,6 +130,7 @@ describe('what is due', () => {
     expect(page).toContain(undecided)
     expect(mail).toMatch(new RegExp(`You will receive a refund of €100.00.*${undecided}`))
     expect(page + mail).not.toContain('Store credit')
+    expect(page).not.toContain('Refund due')
     await staff('refunds', { reference: 'back', keepsClosedShares: true })
     expect(await read()).toMatch(/Closed gift card …\w+ \(not paid out\):? €20.00/)
     expect(await readLastMail(app)).toContain('We’ve refunded €100.00 for order')

@@ -43,7 +43,7 @@ import {
   hasLostOffset,
   findOffsetRecipient,
 } from '#node/shop/orders/ledger/exchanges.ts'
-import { sumCards } from '#node/shop/orders/ledger/gift-cards.ts'
+import { sumCardPayments, sumCards } from '#node/shop/orders/ledger/gift-cards.ts'
 import { hasHold, isInReview } from '#node/shop/orders/ledger/holds.ts'
 import { getCashLedger, isOpenStatus, isSale, isUnpaid } from '#node/shop/orders/ledger/ledger.ts'
 import { isExpired } from '#node/shop/orders/ledger/lifecycle.ts'
@@ -290,7 +290,10 @@ function orderTotalsHtml(i18n: I18n, order: OrderRecord): Html {
 function balanceHtml(i18n: I18n, order: OrderRecord): Html[] {
   const { rows, due } =
     order.status === 'pending' ? listPendingBalance(i18n, order) : listBalance(i18n, order)
-  return [factList('totals', rows.map(toFact)), ...due.map(({ label, value }) => totalLine(label, value))]
+  // If a gift card has paid, the notice about a due refund has its parts. Their sum is left out, because staff may
+  // keep the share of a closed card.
+  const totals = order.payment === 'refund-due' && sumCardPayments(order) > 0 ? [] : due
+  return [factList('totals', rows.map(toFact)), ...totals.map(({ label, value }) => totalLine(label, value))]
 }
 
 /**

@@ -131,7 +131,7 @@ describe('what is due', () => {
     expect(mail).toMatch(new RegExp(`You will receive a refund of €100.00.*${undecided}`))
     expect(page + mail).not.toContain('Store credit')
     expect(page).not.toContain('Refund due')
-    await staff('refunds', { reference: 'back', keepsClosedShares: true })
+    await staff('refunds', { reference: 'back', amount: euros(12_000), keepsClosedShares: true })
     expect(await read()).toMatch(/Closed gift card …\w+ \(not paid out\):? €20.00/)
     expect(await readLastMail(app)).toContain('We’ve refunded €100.00 for order')
   })

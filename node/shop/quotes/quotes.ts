@@ -21,7 +21,7 @@ import type { UserId, VariantId } from '#util/ids.ts'
 import { LruMap } from '#util/lru.ts'
 import { trackReads } from '#util/read-set.ts'
 import { TimeSlice } from '#util/timing.ts'
-import { listGiftVariants, listQuotes, type BestQuoteRows } from './best-quote.ts'
+import { delaysParcel, listGiftVariants, listQuotes, type BestQuoteRows } from './best-quote.ts'
 import { getHome, listShippingCountries, type CheckoutSettings } from './checkout-settings.ts'
 import { submitSettings } from './commands.ts'
 import { quoteQuery } from './messages.ts'
@@ -31,6 +31,7 @@ import type { QuoteChoices, QuoteResult } from './quote.ts'
 import { listRateClasses } from './tax-rate.ts'
 import { startScheduledRates } from './tax-schedule.ts'
 import { findClassRate, findTax, type DestinationTax, type TaxRules } from './tax.ts'
+import { readToday } from './today.ts'
 import { findSettingsErrors } from './validation.ts'
 
 /** What a shopper enters for a quote. `discountCode` comes from `normalizeCode`. */
@@ -285,7 +286,7 @@ export class QuoteService {
         const { availability, products, records } = this.#context.shop
         const active = listWanted().map((discount) => discount.revision)
         if (active.length === 0) return ''
-        return `${active.join()} ${availability.version} ${products.changeCount} ${records.newestIndex()}`
+        return `${active.join()} ${availability.version} ${products.changeCount} ${records.newestIndex()} ${this.#readToday()}`
       },
       read: (variant: VariantId): Advertised[] => {
         const { shop } = this.#context
@@ -299,6 +300,7 @@ export class QuoteService {
           if (value.type !== 'gift') return true
           // If the gift is the variant itself, the paid units may take the last of a low stock.
           const isContested = value.variant === variant && shop.availability.isLow(variant)
+          if (delaysParcel(shop, value.variant, [{ variant }], this.#readToday)) return false
           return (
             shop.pricing.requiresShipping(variant) && this.#countKnownStock(value.variant) > 0 && !isContested
           )
@@ -370,6 +372,8 @@ export class QuoteService {
     return promotions.filter((promotion) => getDiscountStatus(promotion, at) === 'active')
   }
 
+  readonly #readToday = (): string => readToday(this.#context)
+
   /** Returns the units of a gift that are in stock. A voter counts them as the state machine does. */
   readonly #countStock = (variant: VariantId): number => {
     const { shop } = this.#context
@@ -400,7 +404,13 @@ export class QuoteService {
       code && ('reason' in code ? code : (scope.apply(code) ?? ({ reason: 'no-eligible-items' } as const)))
     const [discount, discountRefusal] = found && 'reason' in found ? [undefined, found] : [found, null]
     const promotions = listPromotions(shop, scope, formatInstant(clusterTime.calendarMs()), currency)
-    const basket = { lines: cart.items, promotions, countStock: this.#countStock, ways: new Map() }
+    const basket = {
+      lines: cart.items,
+      promotions,
+      countStock: this.#countStock,
+      readToday: this.#readToday,
+      ways: new Map(),
+    }
     const isPayable = ({ quote: { total } }: QuoteResult): boolean =>
       this.#isPayable({ total, requiresShipping: this.requiresShipping(cart), currency: cart.currency })
     const findPayable = (shippingMethod: string | undefined) => {

@@ -130,13 +130,15 @@ export function applyOrderPlace(
   tables: OrderRows,
   intent: OrderIntent,
   position: EntryPosition,
-  today?: string,
+  givenDay?: string,
 ): ApplyOutcome<PlaceResult> {
   const { atMs, index } = position
   const at = formatInstant(atMs)
+  // Without a day from the proposer, that of UTC decides.
+  const today = givenDay ?? at.slice(0, 10)
   // Check the discount's start and end against the shop's calendar time, as the shopper's quote did. The log
   // entry's own time, `at`, may differ from that by a minute.
-  const priced = checkIntent(tables, intent, formatInstant(tables.calendarMs()))
+  const priced = checkIntent(tables, intent, formatInstant(tables.calendarMs()), today)
   if ('reason' in priced) {
     const order = withCustomerTexts(tables, toRefusedOrder(tables, intent, priced, atMs))
     return insert(tables, withPersonal(tables, order, intent, index), index, [])
@@ -152,10 +154,9 @@ export function applyOrderPlace(
   // Anybody can reserve limited stock or a limited discount code for free by choosing payment on delivery. So
   // such an order expires unless staff confirm or ship it in time.
   const needsConfirmation = isOnDelivery && rest > 0 && unpaidItems.length > 0
-  // Without `today`, the day of UTC decides.
   const placed = withCustomerTexts(tables, {
     ...base,
-    ...planFulfillment(tables, listQuotedLines(tables, base.lines, amounts.quote), today ?? at),
+    ...planFulfillment(tables, listQuotedLines(tables, base.lines, amounts.quote), today),
     number: tables.orders.nextNumber(),
     status: 'placed',
     ...(isFurther(conversion) && { conversion }),

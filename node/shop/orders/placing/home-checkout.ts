@@ -195,6 +195,6 @@ export class HomeCheckout {
     for (const intent of intents) this.#outbox.track(intent)
     if (!intents.some(({ bodyHash }) => isSameRequest(bodyHash, request))) throw keyReused()
     const leftMs = Math.max(0, deadlineMs - this.#context.clock.monotonicMs())
-    return (await this.#outbox.wait(first.id, leftMs)) ?? pendingOrder(this.#context.shop, first)
+    return (await this.#outbox.wait(first.id, leftMs)) ?? pendingOrder(this.#context, first)
   }
 }

@@ -56,7 +56,7 @@ function findDiscount(
  * Prices an order request (intent). Returns a refusal instead if its discount code is invalid, its
  * destination can't be shipped to, or its total is too large or differs from the total that the shopper saw.
  */
-export function price(tables: OrderRows, intent: OrderIntent, at: string): Priced | Refusal {
+export function price(tables: OrderRows, intent: OrderIntent, at: string, today: string): Priced | Refusal {
   const subtotal = sumValue(intent.lines)
   const { lines } = intent
   const { total: shown, shippingMethod } = intent.terms
@@ -71,7 +71,7 @@ export function price(tables: OrderRows, intent: OrderIntent, at: string): Price
     return { reason: 'discount-invalid', discountRefusal: { reason: 'no-eligible-items' } }
   const promotions = listPromotions(tables, scope, at, currency)
   const countStock = (variant: VariantId): number => tables.stock.get(variant)?.quantity ?? Infinity
-  const basket = { lines, promotions, countStock }
+  const basket = { lines, promotions, countStock, readToday: () => today }
   const offer = getOffer(intent)
   const choices = { destination: intent.contact, shippingMethod, discount: entered, offer, currency }
   const isRated = isForCards || offer !== undefined || hasRates(tables.pricing.checkoutSettings)
@@ -122,8 +122,13 @@ function checkCards({ orders }: OrderRows, intent: OrderIntent, priced: Priced) 
 }
 
 /** Prices an intent that can be placed, and otherwise returns the first reason to refuse it. */
-export function checkIntent(tables: OrderRows, intent: OrderIntent, at: string): Priced | Refusal {
-  const priced = checkCart(tables, intent) ?? price(tables, intent, at)
+export function checkIntent(
+  tables: OrderRows,
+  intent: OrderIntent,
+  at: string,
+  today: string,
+): Priced | Refusal {
+  const priced = checkCart(tables, intent) ?? price(tables, intent, at, today)
   if ('reason' in priced) return priced
   if (listLostGifts(intent.terms.gifts, priced.quote).length > 0) return { reason: 'cart-changed' }
   const { discount } = priced

@@ -4,9 +4,9 @@ import { markLateRefusal, placeOrder, refuseOrder } from '#node/shop/orders/comm
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderContext } from '#node/shop/orders/orders-table.ts'
 import { omitPersonalData } from '#node/shop/orders/personal-data.ts'
+import { readToday } from '#node/shop/quotes/today.ts'
 import { hasErrorCode } from '#util/errors.ts'
 import type { CommandId, Tag } from '#util/ids.ts'
-import { readToday } from './today.ts'
 
 /**
  * A committed order and the tags (ids) of the cart entries that it bought. They may differ from the entries

@@ -280,7 +280,7 @@ export class OrderReads {
 
   #localPending(user: UserId): OrderRecord[] {
     const intents = this.#pendingIntents(user).slice(0, pendingOrdersMax)
-    return intents.map((intent) => pendingOrder(this.#context.shop, intent))
+    return intents.map((intent) => pendingOrder(this.#context, intent))
   }
 
   async #fetchPending(member: MemberId, user: UserId): Promise<OrderRecord[]> {

@@ -115,6 +115,37 @@ test('the shop’s day also decides if only a promotion’s gift has a release d
   expect(lines[1]!.releaseDate).toBeUndefined()
 })
 
+test.for([
+  ['in stock', undefined, false],
+  ['released before it', '2090-02-28', false],
+  ['released with it', '2090-03-01', true],
+] as const)(
+  'a gift that is not released is offered and given only if it delays nothing: goods that are %s',
+  async ([, releaseDate, isGiven]) => {
+    const { app, call, get } = await start('LAMP')
+    const json = {
+      variants: [
+        { sku: 'SHIRT-S', releaseDate },
+        { sku: 'SHIRT-M', releaseDate },
+      ],
+    }
+    await call('products/shirt', { method: 'PATCH', json })
+    const variant = app.node.catalog.variantsBySku('LAMP' as Sku, 1)[0]!.id
+    await putCode(app.node, 'GIFT', {
+      isAutomatic: true,
+      title: 'A present',
+      value: { type: 'gift', variant },
+    })
+    const { token } = await guest(app)
+    const cart = await fetchFrom(app, '/api/cart/items', { token, json: { sku: 'SHIRT-S', quantity: 1 } })
+    expect({
+      onPage: (await get('/products/shirt')).includes('A present'),
+      inCart: cart.json['gifts']!.length > 0,
+      inOrder: (await order(app)).lines.some(({ isGift }) => isGift),
+    }).toEqual({ onPage: isGiven, inCart: isGiven, inOrder: isGiven })
+  },
+)
+
 test('neither the list nor a scan ships a pre-order whose release has moved past the promised day', async () => {
   const { app, call, release } = await start('SHIRT-S')
   await release('2026-01-02')

@@ -1,10 +1,10 @@
 /** The day in the shop's time zone, which decides whether a variant is a pre-order. */
 
 import type { Core } from '#node/core/core.ts'
-import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { Temporal } from '#util/temporal.ts'
+import type { QuoteRows } from './pricing-table.ts'
 
-type Context = Pick<Core<OrderRows>, 'shop' | 'clusterTime'>
+type Context = Pick<Core<QuoteRows>, 'shop' | 'clusterTime'>
 
 const quarterHourMs = 900_000
 /** The latest result of `readToday`. In every time zone, a day begins at a full quarter of an hour. */

@@ -12,6 +12,7 @@ import { findLatest } from '#node/shop/orders/ledger/events.ts'
 import { withEntry } from '#node/shop/orders/ledger/state-machine.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { getTimeToPayMs } from '#node/shop/orders/payment-methods.ts'
+import { findReleaseMs } from '#node/shop/orders/placing/deadlines.ts'
 import { orderIdSchema } from '#util/id-schemas.ts'
 import { choiceProblem, maySwitchTo, otherMethodSchema, type OtherMethod } from './choice.ts'
 import { isActive } from './payment.ts'
@@ -37,10 +38,13 @@ function moveDeadline(
     return {}
   }
   // An order without a deadline may be older than the whole period, so its period starts with the switch.
-  const dueMs =
+  const usualMs =
     payBy === undefined
       ? atMs + withinMs
       : Math.max(parseInstant(payBy), parseInstant(findLatest(order, 'placed', 'reopened')!.at) + withinMs)
+  // A pre-order can't be shipped, and so confirmed, before its release.
+  const dueMs =
+    method === 'on-delivery' ? Math.max(usualMs, findReleaseMs(tables, order.lines) + withinMs) : usualMs
   deadlines.put(id, Math.ceil(dueMs + Math.max(0, tables.calendarMs() - atMs)))
   deadlines.hold(id, payments.get(id).sessions.some(isActive))
   return { [method === 'on-delivery' ? 'confirmBy' : 'payBy']: formatInstant(dueMs) }

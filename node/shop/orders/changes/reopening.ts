@@ -113,7 +113,7 @@ export function restartDeadline(
   const deadline =
     confirmBy === undefined
       ? startDeadline(tables, { id, terms: omitUndefined({ paymentMethod: method }) }, total, atMs)
-      : startConfirmation(tables, id, atMs)
+      : startConfirmation(tables, order, atMs)
   if (isPaymentProcessing) tables.deadlines.hold(id, true)
   if (!isInReview(order)) return { ...order, ...deadline }
   tables.deadlines.suspend(id)

@@ -164,7 +164,7 @@ export function applyOrderPlace(
     placedAt: at,
     ...pickPaymentMethod(intent, priced.total),
     ...startDeadline(tables, intent, rest, atMs),
-    ...(needsConfirmation && startConfirmation(tables, intent.id, atMs)),
+    ...(needsConfirmation && startConfirmation(tables, intent, atMs)),
     history: [pending, bySystem('placed', atMs)],
   })
   // Hold a tax-free order that has a VAT ID, until staff have checked the buyer. VAT IDs are public, so

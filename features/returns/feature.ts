@@ -17,7 +17,7 @@ import { adminWithdrawalRoutes } from './admin-api.ts'
 import { adminWithdrawalPages, withdrawalNotices, openWithdrawalItems, scannedReturnCards } from './admin.ts'
 import { withdrawalMails } from './mail.ts'
 import { returnsModule } from './node/module.ts'
-import { adminReturnPages, returnPrefill } from './return-admin.ts'
+import { adminReturnPages, returnClaims, returnPrefill } from './return-admin.ts'
 import { returnPages } from './return-pages.ts'
 import { returnsSetting, withdrawalEvents } from './schemas.ts'
 import { withdrawalRoutes } from './store-api.ts'
@@ -54,6 +54,7 @@ export const returnsFeature = defineFeature({
     orderNotices.fill({ position: 20, permission: 'orders:read', render: withdrawalNotices }),
     scannedReturns.fill({ permission: 'orders:read', render: scannedReturnCards }),
     returnPrefill,
+    returnClaims,
     merchantTexts.fill({
       list({ node }) {
         const source = node.settings.read(returnsSetting).value.address

@@ -4,7 +4,7 @@ import { sum, sumBy } from 'es-toolkit/math'
 import { hasPermission, type Permission } from '#http/core/auth/roles.ts'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { check } from '#http/core/routes/input.ts'
-import { readForm, seeOther } from '#http/core/routes/page.ts'
+import { bestEffort, readForm, seeOther } from '#http/core/routes/page.ts'
 import { buttonLink, factList, paragraph, toolbar } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import { settingPages } from '#http/core/ui/forms/editor.ts'
@@ -20,11 +20,11 @@ import { buttonForm } from '#http/core/ui/forms/form-page.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import { orderHref } from '#http/shop/orders/admin/components.ts'
 import { formatRevision } from '#http/shop/orders/serializers.ts'
-import { prefills, type PrefilledForm } from '#http/shop/orders/slots.ts'
+import { prefills, requestedUnits, type PrefilledForm } from '#http/shop/orders/slots.ts'
 import { getRemainder } from '#node/shop/orders/ledger/credits.ts'
 import { listExchanges } from '#node/shop/orders/ledger/exchanges.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
-import { listUnsettled } from './node/returns.ts'
+import { countRequested, listUnsettled } from './node/returns.ts'
 import { statementLengthsMax, type Withdrawal } from './node/withdrawal.ts'
 import { describeItems, listOfOrder, listShown } from './returns.ts'
 import { addressLengthMax, declineBody, getReturnState, pathWithdrawal, returnsSetting } from './schemas.ts'
@@ -65,6 +65,12 @@ export const returnPrefill = prefills.fill({
     const lines = one?.return && one.resolvedAt === null ? listFields(order, one)[form] : []
     return Object.assign({}, ...lines) as FormValues
   },
+})
+
+/** Tells an order's page which units open returns claim. If the read fails, the command still checks them. */
+export const returnClaims = requestedUnits.fill({
+  count: async (shop, order) =>
+    countRequested(order, (await bestEffort(listOfOrder(shop, order, true))) ?? []),
 })
 
 /** Renders the links to the forms that settle a return, and the form that declines it. */

@@ -5,6 +5,7 @@ import { receiveWithdrawal, updateWithdrawal } from './commands.ts'
 import { eraseWithdrawals, personalData } from './erasure.ts'
 import { renumber } from './renumbering.ts'
 import { declineReturn, requestReturn, settleReturns } from './return-commands.ts'
+import { countRequested } from './returns.ts'
 import { withdrawalSchema, withdrawalEventTypes } from './withdrawal.ts'
 import { WithdrawalTable } from './withdrawals-table.ts'
 import { createWithdrawalService } from './withdrawals.ts'
@@ -54,6 +55,7 @@ export const returnsModule = defineModule({
   rows(database, { events, orders }) {
     const withdrawals = new WithdrawalTable(database, events.createAppender(withdrawalEventTypes))
     orders.settleReturns = (...change) => settleReturns(withdrawals, ...change)
+    orders.countRequested = (order) => countRequested(order, withdrawals.listOfOrder(order.id))
     return { withdrawals }
   },
   commands: [receiveWithdrawal, updateWithdrawal, eraseWithdrawals, requestReturn, declineReturn],

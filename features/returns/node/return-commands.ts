@@ -10,7 +10,7 @@ import { ascending } from '#util/comparators.ts'
 import { orderIdSchema, text } from '#util/id-schemas.ts'
 import { withValues } from '#util/message.ts'
 import { limitReceipt, periodDaysSchema } from './commands.ts'
-import { countKept, countOffered, listUnsettled, type ReturnItem } from './returns.ts'
+import { countOffered, countSettled, listUnsettled, type ReturnItem } from './returns.ts'
 import {
   linkedMax,
   requestedItemSchema,
@@ -101,13 +101,9 @@ export function settleReturns(
   atMs: number,
   replacements: OrderRecord['lines'] = [],
 ): void {
-  // Leave out a return that staff have closed with unsettled units.
-  const returns = table
-    .listOfOrder(after.id)
-    .filter((one) => one.return && (one.resolvedAt === null || listUnsettled(one.return.items).length === 0))
+  const returns = table.listOfOrder(after.id).filter((one) => one.return)
   if (returns.length === 0) return
-  const kept = countKept(after)
-  const credited = countKept(before).map((units, line) => units - (kept[line] ?? 0))
+  const credited = countSettled(before, after)
   const isAsked = ({ exchangeFor }: ReturnItem): boolean =>
     exchangeFor ? replacements.some(({ variant }) => variant === exchangeFor) : replacements.length === 0
   const countAsked = (one: Withdrawal): number =>
@@ -115,10 +111,12 @@ export function settleReturns(
       Math.min(quantity, credited[line]!),
     )
   for (const one of returns.sort(ascending(countAsked)).reverse()) {
+    // A return that has ended with unsettled units loses its voided credits too, but gets none, and stays ended.
+    const isEnded = one.resolvedAt !== null && listUnsettled(one.return!.items).length > 0
     const items = one.return!.items.map((item) => {
       const credits = item.credits.filter(({ entry }) => !listEvents(after)[entry]!.isVoided)
       const quantity = Math.min(credited[item.line]!, listUnsettled([item])[0]?.quantity ?? 0)
-      if (quantity > 0) {
+      if (quantity > 0 && !isEnded) {
         credits.push({ entry: getLatest(after).index, quantity })
         credited[item.line]! -= quantity
       }
@@ -126,6 +124,6 @@ export function settleReturns(
     })
     const resolvedAt = listUnsettled(items).length === 0 ? formatInstant(atMs) : null
     if (JSON.stringify(items) !== JSON.stringify(one.return!.items))
-      table.update({ ...one, return: { items }, resolvedAt })
+      table.update({ ...one, return: { ...one.return, items }, ...(!isEnded && { resolvedAt }) })
   }
 }

@@ -2,6 +2,7 @@
 
 import { sumBy } from 'es-toolkit/math'
 import type { z } from 'zod'
+import { getLatest, type EventKind } from '#node/shop/orders/ledger/events.ts'
 import { isCardPurchase } from '#node/shop/orders/ledger/gift-cards.ts'
 import { isSale } from '#node/shop/orders/ledger/ledger.ts'
 import { countReturnable } from '#node/shop/orders/ledger/units.ts'
@@ -39,14 +40,33 @@ export function listUnsettled(items: readonly ReturnItem[] = []): ReturnItem[] {
 }
 
 /** Returns how many shipped units of each line were neither refunded nor exchanged. */
-export function countKept(order: OrderRecord): number[] {
+function countKept(order: OrderRecord): number[] {
   return countReturnable(order).map((units) => (isSale(order.status) ? units : 0))
+}
+
+/** The kinds of events that settle a return: a refund, a credit and an exchange. */
+const settlingKinds = new Set<EventKind>(['refunded', 'refund-requested', 'credited', 'exchanged'])
+
+/**
+ * Returns how many of the customer's units of each line an order's latest event has refunded, credited or
+ * exchanged. Any other event settles nothing, even if it lowers the shipped units, as a canceled shipment does.
+ * @param before The order before that event.
+ */
+export function countSettled(before: OrderRecord, after: OrderRecord): number[] {
+  const isSettling = settlingKinds.has(getLatest(after).kind)
+  const kept = countKept(after)
+  return countKept(before).map((units, line) => (isSettling ? units - (kept[line] ?? 0) : 0))
+}
+
+/** Returns how many units of each line the open returns among `withdrawals` claim. */
+export function countRequested(order: OrderRecord, withdrawals: readonly Withdrawal[]): number[] {
+  const open = withdrawals.flatMap((one) => (one.resolvedAt === null ? listUnsettled(one.return?.items) : []))
+  return sumByLine(order, open)
 }
 
 /** Returns how many units of each line the customer has, less those in the open returns among `withdrawals`. */
 export function countUnrequested(order: OrderRecord, withdrawals: readonly Withdrawal[]): number[] {
-  const open = withdrawals.flatMap((one) => (one.resolvedAt === null ? listUnsettled(one.return?.items) : []))
-  const requested = sumByLine(order, open)
+  const requested = countRequested(order, withdrawals)
   return countKept(order).map((units, line) => units - requested[line]!)
 }
 

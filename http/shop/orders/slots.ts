@@ -38,6 +38,14 @@ export const orderSideCards = defineAdminSlot<AdminOrder>()
 /** A slot for the returns that a customer has asked for, on the page that an order's barcode opens. */
 export const scannedReturns = defineAdminSlot<OrderRecord>()
 
+/**
+ * A slot for the units of each line that a customer has asked to return, and that staff have yet to deal with.
+ * Only the first contribution is used.
+ */
+export const requestedUnits = defineSlot<{
+  readonly count: (shop: AppContext, order: OrderRecord) => Promise<number[]>
+}>()
+
 /** A form of an order that a link can fill in. */
 export type PrefilledForm = 'refund' | 'exchange'
 /** A slot for the fields that the URL of such a form asks for. Only the first contribution is used. */

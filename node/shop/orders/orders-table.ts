@@ -149,6 +149,8 @@ export class OrderTable extends Table {
     atMs: number,
     replacements?: OrderRecord['lines'],
   ) => void
+  /** The module of withdrawals sets this. It returns the units of each line that open return requests claim. */
+  countRequested?: (order: OrderRecord) => number[]
   readonly #appendEvent: AppendEvent<typeof orderEventTypes>
   readonly #timelines: TimelineTable
   readonly #newest = new CachedMax(this.connection, 'SELECT max(changed_index) FROM orders')

@@ -4,6 +4,7 @@ import { randomUUID } from 'node:crypto'
 import { describe, expect, test, vi } from 'vitest'
 import { countOffered, findPeriodEndMs } from '#features/returns/node/returns.ts'
 import { returnsSetting } from '#features/returns/schemas.ts'
+import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
 import * as cards from '#test/features/gift-cards/card-shop.ts'
 import { configure, putCode, shippingRate } from '#test/fixtures/checkout.ts'
 import { forints } from '#test/fixtures/currencies.ts'
@@ -322,6 +323,55 @@ describe('staff', () => {
     await ask([one])
     await refund(app, id)
     expect(await states()).toEqual(['requested'])
+  })
+
+  test('can’t cancel the shipment of a requested unit until they have declined the return', async () => {
+    const { app, id, ask, read } = await start()
+    const withdrawal = String((await ask([one])).json['id'])
+    const cancel = () => app.node.orders.change(id, { to: 'shipment-cancelled', shipmentNumber: 1 })
+    const clerk = await AdminClient.at(app)
+    await expect(cancel()).rejects.toThrow('decline or close that return first')
+    expect((await read())['items']).toMatchObject([{ state: 'requested', items: [{ settled: 0 }] }])
+    expect(toWords(await clerk.get(`/admin/orders/${id}`))).toContain(
+      'Cancel shipment The customer has asked',
+    )
+    await callAdmin(app, `withdrawals/${withdrawal}/decline`, { message: 'It has not left yet.' })
+    expect(toWords(await clerk.get(`/admin/orders/${id}`))).toContain('Yes, cancel shipment')
+    await cancel()
+    expect((await read())['items']).toMatchObject([{ state: 'declined', items: [{ settled: 0 }] }])
+  })
+
+  test('can cancel one of two parcels while the other covers the return, and that settles nothing', async () => {
+    const { app, id, ask, read } = await start({ shipped: 1 })
+    await app.node.orders.change(id, { to: 'shipped' })
+    await ask([one])
+    const cancel = (shipmentNumber: number) =>
+      app.node.orders.change(id, { to: 'shipment-cancelled', shipmentNumber })
+    await cancel(2)
+    await expect(cancel(1)).rejects.toThrow('decline or close that return first')
+    expect((await read())['items']).toMatchObject([{ state: 'requested', items: [{ settled: 0 }] }])
+  })
+
+  test.for([
+    { to: 'charged-back' },
+    { to: 'payment-voided', reference: 'paid' },
+    { to: 'refunded', amount: 500 },
+    { to: 'credited', lines: [{ line: 0, quantity: 0, amount: 500 }] },
+  ] satisfies OrderChange[])('settle no return by $to without its units', async (change) => {
+    const { app, id, ask, read } = await start()
+    await ask([one])
+    await app.node.orders.change(id, { reference: 'other', ...change })
+    expect((await read())['items']).toMatchObject([{ state: 'requested', items: [{ settled: 0 }] }])
+  })
+
+  test('unsettle a declined return by voiding its refund, and it stays declined', async () => {
+    const { app, id, ask, read } = await start()
+    const withdrawal = String((await ask([{ ...one, quantity: 2 }])).json['id'])
+    await refund(app, id, 'first')
+    await callAdmin(app, `withdrawals/${withdrawal}/decline`, { message: 'One was worn.' })
+    await app.node.orders.change(id, { to: 'refund-voided', reference: 'first' })
+    await refund(app, id, 'second')
+    expect((await read())['items']).toMatchObject([{ state: 'declined', items: [{ settled: 0 }] }])
   })
 
   test('decline the rest of a return in its form, and the customer’s page names only that rest', async () => {

@@ -34,6 +34,7 @@ import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { lineMetadataHtml } from '#http/shop/orders/metadata.ts'
 import { canChange } from '#http/shop/orders/permissions.ts'
 import { getCurrentSku, isReadyToShip } from '#http/shop/orders/shipping/ready.ts'
+import { requestedUnits } from '#http/shop/orders/slots.ts'
 import { isInReview, hasHold } from '#node/shop/orders/ledger/holds.ts'
 import { isOpenStatus, isSale, getAmountDue } from '#node/shop/orders/ledger/ledger.ts'
 import { canReopen, getDeadline } from '#node/shop/orders/ledger/lifecycle.ts'
@@ -49,12 +50,14 @@ import {
   awaitsPickup,
 } from '#node/shop/orders/shipments/fulfillment.ts'
 import {
+  checkRequestedStay,
   countShippable,
   countShippedByDefault,
   planShipment,
 } from '#node/shop/orders/shipments/shipment-rules.ts'
 import {
   countShipped,
+  hasShipment,
   listShipments,
   listTrackingNumbers,
   type LineUnits,
@@ -295,7 +298,7 @@ function shipmentForms(
   order: OrderRecord,
   shipment: Shipment,
   failed: FormState,
-  isErased: boolean,
+  { isErased, requested }: { isErased: boolean; requested: readonly number[] },
 ): Html {
   const number = hidden({ shipment: String(shipment.number) })
   const isTyped = failed.typed['status'] === 'shipped' && failed.typed['shipment'] === String(shipment.number)
@@ -326,19 +329,26 @@ function shipmentForms(
   )
   const hasTracking = !isPickup(order) && isSale(order.status) && !isErased
   const plan = planShipment({ to: 'shipment-cancelled', shipmentNumber: shipment.number }, order)
+  const cancelling =
+    checkRequestedStay(order, shipment, requested) === null
+      ? cancellation
+      : paragraph(
+          t('The customer has asked to return items of this shipment. Decline or close that return first.'),
+        )
   return html`${shipment.overshipped && restocking}
   ${hasTracking && disclosure(t('Edit tracking'), correction, isTyped)}
-  ${'problem' in plan || shipment.lines.length === 0 ? '' : disclosure(t('Cancel shipment'), cancellation)}`
+  ${'problem' in plan || shipment.lines.length === 0 ? '' : disclosure(t('Cancel shipment'), cancelling)}`
 }
 
 /** Renders a card for each shipment that is not canceled. */
-export function shipmentCards(
+export async function shipmentCards(
   { shop, staff }: AdminVisit,
   order: OrderRecord,
   failed: FormState,
   isErased: boolean,
-): Html {
+): Promise<Content> {
   const isEditable = canChange(staff, 'shipped')
+  const requested = (hasShipment(order) && (await requestedUnits.list(shop)[0]?.count(shop, order))) || []
   const cards = listShipments(order).map((shipment) => {
     const { number, at, lines, overshipped = [] } = shipment
     const describe = ({ line, quantity }: LineUnits): Html =>
@@ -355,8 +365,8 @@ export function shipmentCards(
         ${smallText(slip)}
       </h2>
       ${trackingHtml(shipment)} ${itemList(items, 'plain-list')}
-      ${isEditable && shipmentForms(shop, order, shipment, failed, isErased)}
+      ${isEditable && shipmentForms(shop, order, shipment, failed, { isErased, requested })}
     </section>`
   })
-  return html`${cards} ${carrierList()}`
+  return [cards, carrierList()]
 }

@@ -25,7 +25,12 @@ import { findAccess } from '#node/shop/orders/owner.ts'
 import { insert } from '#node/shop/orders/placing/insert.ts'
 import { awaitsDownload, needsConsentToCancel } from '#node/shop/orders/shipments/fulfillment.ts'
 import { listGiftCredits, listSurplusGifts } from '#node/shop/orders/shipments/gifts.ts'
-import { isShipmentUnchanged, withTracking } from '#node/shop/orders/shipments/shipment-rules.ts'
+import {
+  checkRequestedStay,
+  isShipmentUnchanged,
+  withTracking,
+} from '#node/shop/orders/shipments/shipment-rules.ts'
+import { listShipments } from '#node/shop/orders/shipments/shipments.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import type { LogIndex, OrderId, UserId } from '#util/ids.ts'
 import { withCards } from './card-refunds.ts'
@@ -131,6 +136,14 @@ function checkHeld(
   const related = listRelated(tables.orders.read, order)
   const max = Math.max(0, sumHeld(related))
   return related.length === 1 || amount <= max ? null : rejectRefund(max)
+}
+
+/** Rejects canceling a shipment whose units an open return request claims. */
+function checkRequested({ orders }: OrderRows, order: OrderRecord, { to }: TransitionBody, plan: Plan) {
+  // Restocking only the overshipped units leaves the shipment's other units with the customer.
+  if (to !== 'shipment-cancelled' || plan.overshipped !== undefined) return null
+  const shipment = listShipments(order).find(({ number }) => number === plan.shipment)!
+  return checkRequestedStay(order, shipment, orders.countRequested?.(order) ?? [])
 }
 
 /**
@@ -256,6 +269,7 @@ export function applyTransition(tables: OrderRows, change: TransitionBody, posit
   const restoring =
     checkHeld(tables, before, change, plan) ??
     checkTracking(tables, before, change, plan) ??
+    checkRequested(tables, before, change, plan) ??
     planRestoring(tables, before, change, plan)
   if ('problem' in restoring) return reject(restoring, before)
   const { repriced, follows } = restoring

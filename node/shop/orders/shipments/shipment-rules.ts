@@ -128,6 +128,25 @@ function planCancellation(change: OrderChange, order: OrderRecord): Plan | Rejec
     : { problem: 'items of this shipment were returned or refunded, so it can’t be canceled' }
 }
 
+/**
+ * Rejects canceling a shipment if the customer would then have fewer units than they have asked to return.
+ * Returns null otherwise.
+ * @param requested The units of each line that open return requests claim.
+ */
+export function checkRequestedStay(
+  order: OrderRecord,
+  { lines }: Shipment,
+  requested: readonly number[],
+): Rejection | null {
+  const returnable = countReturnable(order)
+  return lines.some(({ line, quantity }) => returnable[line]! - quantity < (requested[line] ?? 0))
+    ? {
+        problem:
+          'the customer has asked to return items of this shipment; decline or close that return first',
+      }
+    : null
+}
+
 /** Plans a change to `shipped` or `shipment-cancelled`, or returns why it is not allowed. */
 export function planShipment(change: OrderChange, order: OrderRecord): Plan | Rejection {
   if (change.to === 'shipment-cancelled') return planCancellation(change, order)

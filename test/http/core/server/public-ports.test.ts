@@ -165,9 +165,11 @@ describe('access at --https', needs(program('openssl')), () => {
     cluster.host('n3').kill()
     cluster.setClusterTime(340 * dayMs)
     await until('n3 is dead', () => app.node.cluster.view().condition.sentence.includes('n3 is dead'))
-    expect((await send('/admin', (await AdminClient.at(app)).headers())).text).toContain(
-      'The certificate for shop.test at n1 expires on',
-    )
+    const headers = (await AdminClient.at(app)).headers()
+    // A node checks its own certificate once a second.
+    await expect
+      .poll(async () => (await send('/admin', headers)).text)
+      .toContain('The certificate for shop.test at n1 expires on')
   })
 
   test('port 80 redirects only to the shop’s public URL, whatever the request’s Host header and target', async () => {

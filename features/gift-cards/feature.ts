@@ -5,10 +5,12 @@ import { msg } from '#http/core/ui/i18n/admin.ts'
 import { cartsFeature } from '#http/shop/carts/feature.ts'
 import { catalogFeature } from '#http/shop/catalog/feature.ts'
 import { dashboardFeature } from '#http/shop/dashboard/feature.ts'
+import { erasureFeature } from '#http/shop/erasure/feature.ts'
 import { ordersFeature } from '#http/shop/orders/feature.ts'
 import { quotesFeature } from '#http/shop/quotes/feature.ts'
 import { cardPages } from './admin/card.ts'
 import { guessableProblems } from './admin/dashboard.ts'
+import { unspentCardsWarning } from './admin/erasure.ts'
 import { listPages } from './admin/list.ts'
 import { orderGiftCards, payPage } from './admin/order.ts'
 import { adminGiftCardRoutes, balanceRoute } from './api.ts'
@@ -23,7 +25,7 @@ import { giftCardLinks, giftCardPages } from './storefront.ts'
 
 /** Gift cards and store credit. */
 export const giftCardsFeature = defineFeature({
-  needs: [cartsFeature, catalogFeature, dashboardFeature, ordersFeature, quotesFeature],
+  needs: [cartsFeature, catalogFeature, dashboardFeature, erasureFeature, ordersFeature, quotesFeature],
   routes: [
     tagged('orders', [balanceRoute]),
     giftCardPages,
@@ -47,5 +49,12 @@ export const giftCardsFeature = defineFeature({
   assets: [appendTo('shop.css', new URL('./storefront.css', import.meta.url))],
   events: { subject: 'gift-card', types: giftCardEventTypes, fields: {}, serialize: () => ({}) },
   mails: [giftCardMail],
-  fills: [...deliveryFields, giftCardTender, ...giftCardLinks, orderGiftCards, guessableProblems],
+  fills: [
+    ...deliveryFields,
+    giftCardTender,
+    ...giftCardLinks,
+    orderGiftCards,
+    guessableProblems,
+    unspentCardsWarning,
+  ],
 })

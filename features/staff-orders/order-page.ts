@@ -83,7 +83,9 @@ export function staffOrderActions(visit: AdminVisit, { order }: AdminOrder): (Ht
   const href = orderHref(order.id)
   return [
     findEditProblem(order) === null ? outlineLink(`${href}/edit`, t('Edit items')) : '',
-    findExchangeProblem(order) === null ? outlineLink(`${href}/exchange`, t('Exchange items')) : '',
+    findExchangeProblem(order) === null && !order.erasure
+      ? outlineLink(`${href}/exchange`, t('Exchange items'))
+      : '',
     requestMenu(visit, order),
     methodMenu(visit, order),
   ]

@@ -64,6 +64,7 @@ test('after a customer’s data is erased, their e-mail address remains in no fi
     const exchange = await send('POST', `${byStaff}/exchanges`, api.admin, {
       returns: [{ line: 0, quantity: 1 }],
       lines,
+      restock: true,
     })
     await send('POST', `/api/admin/orders/${String(exchange['id'])}/shipments`, api.admin, { reference: 'a' })
     const other = { lines: [{ sku: 'LAMP', quantity: 1 }], contact: { email: 'eve@example.test' } }

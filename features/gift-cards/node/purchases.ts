@@ -9,6 +9,7 @@ import type { EntryPosition } from '#node/core/log/commands.ts'
 import { formatInstant } from '#node/core/log/outcome.ts'
 import { bySystem } from '#node/shop/orders/changes/entries.ts'
 import type { Plan, Rejection } from '#node/shop/orders/changes/order-change.ts'
+import { completeErasure } from '#node/shop/orders/changes/pending-erasure.ts'
 import { appendEntry } from '#node/shop/orders/changes/related-orders.ts'
 import { listStoredCredits } from '#node/shop/orders/ledger/credits.ts'
 import { getCredit, listEvents } from '#node/shop/orders/ledger/events.ts'
@@ -102,18 +103,19 @@ export function checkPurchase(rows: GiftCardRows, order: OrderRecord, plan: Plan
   return { problem, path: 'amount', max }
 }
 
-/**
- * Brings the cards of a purchase in line with its ledger. Idempotent.
- * @param changed The order as the command has changed it. It still has its contact, even if closing the order
- * has completed an erasure.
- */
-export function followPurchase(rows: GiftCardRows, changed: OrderRecord, position: EntryPosition): void {
-  const order = rows.orders.read(changed.id)
+/** Brings the cards of a purchase in line with its ledger. Idempotent. */
+export function followPurchase(rows: GiftCardRows, { id }: OrderRecord, position: EntryPosition): void {
+  const order = rows.orders.read(id)
   const { paid, refunded, credited } = getExpectedLedger(order)
   const isPaid = credited < order.total && paid - refunded >= order.total - credited
   // An order in review may already have had its cards, in the data that a restore lost.
   const isWaiting = isInReview(order) || listPreorderedDownloads(order).length > 0
-  if (isPaid && !isWaiting && listCards(rows, order).length === 0) issueCards(rows, changed, position)
+  if (isPaid && !isWaiting && listCards(rows, order).length === 0) {
+    // An erasure deletes the recipients of the order's cards. So complete a pending one first, or the cards
+    // would never be mailed.
+    completeErasure(rows, order.id, position.index)
+    issueCards(rows, order, position)
+  }
 
   // Take the credits off the cards: first off those that the latest credit names, and off the fullest.
   const cards = listCards(rows, order)

@@ -56,6 +56,8 @@ export const returnsModule = defineModule({
     const withdrawals = new WithdrawalTable(database, events.createAppender(withdrawalEventTypes))
     orders.settleReturns = (...change) => settleReturns(withdrawals, ...change)
     orders.countRequested = (order) => countRequested(order, withdrawals.listOfOrder(order.id))
+    orders.hasOpenRequest = (order) => withdrawals.hasOpen(order)
+    withdrawals.touchOrder = (order) => orders.touch(order)
     return { withdrawals }
   },
   commands: [receiveWithdrawal, updateWithdrawal, eraseWithdrawals, requestReturn, declineReturn],

@@ -71,6 +71,9 @@ function listChangeable({ order, isLate, resolvedAt, statement, return: request 
  * withdrawals too.
  */
 export class WithdrawalTable extends PublishingTable<typeof withdrawalEventTypes> {
+  /** Called with the order of each withdrawal that changes, because it may have had its last open request. */
+  touchOrder?: (order: OrderId) => void
+
   get(id: string): Withdrawal | null {
     const row = this.connection.one<WithdrawalRow>(`${select} WHERE id = ?`, id)
     return row === undefined ? null : toWithdrawal(row)
@@ -99,10 +102,18 @@ export class WithdrawalTable extends PublishingTable<typeof withdrawalEventTypes
 
   /** Stores a changed withdrawal, and publishes `event`. */
   update(withdrawal: Withdrawal, event: (typeof withdrawalEventTypes)[number] = 'withdrawal.updated'): void {
+    const { order } = this.get(withdrawal.id)!
+    if (order !== null) this.touchOrder?.(order.id)
     const sql = `UPDATE withdrawals SET "order" = ?, order_number = ?, is_late = ?, resolved_at_ms = ?,
       statement = ?, request = ? WHERE id = ?`
     this.connection.run(sql, ...listChangeable(withdrawal), withdrawal.id)
     this.appendEvent(event, withdrawal.id)
+  }
+
+  hasOpen(order: OrderId): boolean {
+    const sql = `SELECT 1 FROM withdrawals INDEXED BY withdrawals_by_order
+      WHERE "order" = ? AND resolved_at_ms IS NULL`
+    return this.connection.exists(sql, order)
   }
 
   /** Returns all withdrawals of an order, newest first. */

@@ -152,6 +152,7 @@ function toNewOrder(
     ...omitUndefined({
       conversion,
       contact,
+      erasure: base?.erasure,
       locale: (base ?? draft).locale,
       note: draft.note,
       ...splitMetadata({}, draft.metadata, draft.personalKeys),

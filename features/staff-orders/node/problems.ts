@@ -68,7 +68,8 @@ export function findExchangeProblem(order: OrderRecord): Message | null {
   // order, and the exchange could then not be undone.
   if (isInReview(order) || hasHold(order, 'disputed') || hasHold(order, 'credited'))
     return describeHolds(order)
-  return findErasureProblem(order)
+  // Leave a pending erasure to `checkCustomer`, which knows whether the customer has asked for the exchange.
+  return order.erasure === undefined ? findErasureProblem(order) : null
 }
 
 /** Returns why an order's customer can't be asked to pay, or null. */

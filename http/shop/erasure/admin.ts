@@ -15,13 +15,15 @@ import {
 } from '#http/core/ui/components.ts'
 import { blankForm, field } from '#http/core/ui/forms/fields.ts'
 import { buttonForm } from '#http/core/ui/forms/form-page.ts'
-import { t } from '#http/core/ui/i18n/admin.ts'
+import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { orderHref } from '#http/shop/orders/admin/components.ts'
 import type { ErasureReport } from '#node/shop/erasure/erasure.ts'
 import { parseOrderNumber } from '#node/shop/orders/order-number.ts'
+import type { Business } from '#node/shop/orders/unfinished-business.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import { erasePerson, erasureBody, findPerson, previewErasure, type Person } from './actions.ts'
+import { erasureWarnings } from './slots.ts'
 
 const path = '/admin/erasures'
 const emailControl = {
@@ -29,6 +31,17 @@ const emailControl = {
   lengthMax: 254,
   attributes: html`minlength="3"`,
 } as const
+
+const businessLabels: Record<Business, string> = {
+  delivery: msg('Not shipped'),
+  pickup: msg('Ready for pickup'),
+  return: msg('Awaiting return'),
+  payment: msg('Awaiting payment'),
+  refund: msg('Refund due'),
+  request: msg('Open return or withdrawal'),
+  dispute: msg('On hold'),
+  invoice: msg('Awaiting its invoice'),
+}
 
 function searchView(message: Html | '' = ''): View {
   const intro = t(
@@ -63,26 +76,30 @@ function formerAccountsHtml({ formerAccounts }: ErasureReport): Html | '' {
   return paragraph(text)
 }
 
-/** Renders links to orders, and how many more of `total` there are. */
+/** Renders links to orders with their unfinished business, and how many more of `total` there are. */
 function ordersHtml(orders: ErasureReport['pending'], total: number): Html {
   const more = total > orders.length ? [t('and {count} more', { count: total - orders.length })] : []
-  return itemList([...orders.map(({ id, number }) => textLink(orderHref(id), number ?? id)), ...more])
+  const links = orders.map(({ id, number, waitsFor = [] }) => [
+    textLink(orderHref(id), number ?? id),
+    ...waitsFor.map((business) => ` · ${t(businessLabels[business])}`),
+  ])
+  return itemList([...links, ...more])
 }
 
 function reportHtml(report: ErasureReport): Html {
   const { account, closedOrders, openOrders, pending, unpaid, invoices } = report
-  const { withdrawals, subscribers } = report.rowsByModule
+  const { withdrawals, subscribers, 'gift-cards': giftCards } = report.rowsByModule
   const facts = descriptionList({
     [t('Account')]: account ? t('yes') : t('account|none'),
     [t('Orders that are erased at once')]: closedOrders,
     [t('Orders that are erased later')]: openOrders,
     [t('Invoices')]: invoices,
-    ...omitUndefined({ [t('Withdrawals')]: withdrawals }),
+    ...omitUndefined({ [t('Withdrawals')]: withdrawals, [t('Gift cards and store credit')]: giftCards }),
     ...(subscribers !== undefined && { [t('Mailing list')]: subscribers > 0 ? t('yes') : t('no') }),
     ...(report.records > 0 && { [t('Records of extensions')]: report.records }),
   })
   const intro = t(
-    'These open orders keep their contact details until they are shipped, canceled or refunded. An invoice that is issued by then keeps the name and address for your retention period.',
+    'These orders keep their contact details until their unfinished business ends, and are then erased automatically. An invoice that is issued by then keeps the name and address for your retention period.',
   )
   const debt = t(
     'The customer has not paid these shipped orders in full. Without their contact details, you can’t ask for the money.',
@@ -116,7 +133,7 @@ async function preview(visit: AdminVisit): Promise<View> {
   const warning = t(
     'This deletes the account, its addresses and its cart. Orders are kept without contact details, notes or tracking numbers, and withdrawals without their statements. This can’t be undone.',
   )
-  const body = html`${reportHtml(report)}
+  const body = html`${reportHtml(report)} ${'email' in person && (await erasureWarnings.render(visit, email))}
     <p>${warning}</p>
     ${buttonForm(path, t('Yes, erase'), '', hidden(person))}
     <p>${textLink(path, t('Back'))}</p>`

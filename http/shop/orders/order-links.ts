@@ -3,7 +3,8 @@ import { signToken, verifyToken, type TokenSigner } from '#http/core/auth/tokens
 import { defineService } from '#http/core/context.ts'
 import { sessionLifetimeMs } from '#http/core/limits.ts'
 import { untranslated } from '#http/core/ui/i18n/translator.ts'
-import { isClosed, type OrderRecord } from '#node/shop/orders/order.ts'
+import { findErasure } from '#node/shop/orders/erased-customer.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { dayMs } from '#util/durations.ts'
 import { orderIdSchema } from '#util/id-schemas.ts'
 
@@ -76,7 +77,7 @@ const otherLoopbackHost = new Map([
  * erased, or is due to be.
  */
 export function isLinkable(order: OrderRecord): boolean {
-  return order.erasure === undefined && (order.contact !== undefined || !isClosed(order))
+  return findErasure(order) === null
 }
 
 /**

@@ -7,20 +7,14 @@ import type { StateModules } from '#node/core/state/definition.ts'
 import { addressHashSchema } from '#node/shop/accounts/address-hash.ts'
 import { checkAccount, deleteAccount, revocationResultSchema } from '#node/shop/accounts/commands.ts'
 import type { ErasureJob } from '#node/shop/accounts/erasures-table.ts'
-import { isErasable } from '#node/shop/orders/changes/pending-erasure.ts'
-import type { OrderRows, OrderHead } from '#node/shop/orders/orders-table.ts'
+import { eraseOrder } from '#node/shop/orders/changes/pending-erasure.ts'
+import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { personalPageLength } from '#node/shop/records/messages.ts'
 import type { RecordRows } from '#node/shop/records/records-table.ts'
 import { named } from '#util/audit.ts'
 import { orderIdSchema, text, userIdSchema } from '#util/id-schemas.ts'
 import { isGuest, type LogIndex, type OrderId, type UserId } from '#util/ids.ts'
 import { buyersPerCommandMax, emailChangesSchema, ordersPerCommandMax } from './erasure.ts'
-
-function eraseOrder(tables: OrderRows, order: OrderHead): void {
-  if (!isErasable(order)) return tables.orders.markErasurePending(order.id)
-  tables.orders.erasePersonalData(order.id)
-  tables.invoices.eraseBuyers(order.id)
-}
 
 /**
  * Erases the next batch of orders of the job's account, and of the guests who later logged in to that
@@ -35,7 +29,7 @@ function advanceJob(tables: OrderRows, job: ErasureJob): UserId[] {
   const guests: UserId[] = []
   for (let budget = ordersPerCommandMax; budget > 0;) {
     const orders = tables.orders.headsAfter(user, afterIndex, budget)
-    for (const order of orders) eraseOrder(tables, order)
+    for (const order of orders) eraseOrder(tables, order.id)
     if (orders.length === budget) {
       afterIndex = orders.at(-1)?.index ?? afterIndex
       break
@@ -97,7 +91,7 @@ export const eraseOrders = command('orders.erase', {
   body: z.object({ orders: z.array(orderIdSchema).max(ordersPerCommandMax) }),
   apply(tables: OrderRows, { orders: ids }, { index }) {
     const orders = ids.flatMap((id) => tables.orders.getHead(id) ?? [])
-    for (const order of orders) eraseOrder(tables, order)
+    for (const order of orders) eraseOrder(tables, order.id)
     const users = new Set(orders.map((order) => order.user))
     const guests = [...users].filter((user) => isGuest(tables.addresses.findOwner(user)))
     tables.erasures.append({ index, guests, orders: orders.map((order) => order.id) })
@@ -192,7 +186,7 @@ export function eraseRestored(
   }
   for (let job = tables.erasures.nextJob(); job !== null; job = tables.erasures.nextJob())
     advanceJob(tables, job)
-  for (const order of orders.flatMap((id) => tables.orders.getHead(id) ?? [])) eraseOrder(tables, order)
+  for (const order of orders.flatMap((id) => tables.orders.getHead(id) ?? [])) eraseOrder(tables, order.id)
   for (const { personalData } of modules) personalData?.eraseRestored(tables, orders)
   for (const id of orders) tables.records.erase(id, index)
   tables.erasedAddresses.add(orders)

@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { businessSchema } from '#node/shop/orders/unfinished-business.ts'
 import { orderIdSchema, text, userIdSchema } from '#util/id-schemas.ts'
 import type { UserId } from '#util/ids.ts'
 
@@ -24,6 +25,8 @@ export const foundOrderSchema = z.object({
   id: orderIdSchema,
   number: text().nullable(),
   isClosed: z.boolean(),
+  /** The order's unfinished business. A primary of an earlier release omits it. */
+  waitsFor: z.array(businessSchema).optional(),
   /** Set if the customer still owes money for the order. */
   isUnpaid: z.literal(true).optional(),
   /** The number of its invoices and credit notes, and when the last was issued. Absent if it has none. */
@@ -43,8 +46,8 @@ export type ErasureReport = {
   closedOrders: number
   /** The number of orders that are erased once they are closed. */
   openOrders: number
-  /** The oldest open orders, at most `openOrdersListedMax`. */
-  pending: Pick<z.infer<typeof foundOrderSchema>, 'id' | 'number'>[]
+  /** The oldest orders with unfinished business, at most `openOrdersListedMax`. */
+  pending: Pick<z.infer<typeof foundOrderSchema>, 'id' | 'number' | 'waitsFor'>[]
   /**
    * The oldest orders that are erased immediately although the customer still owes money for them, at most
    * `openOrdersListedMax`.

@@ -3,9 +3,9 @@
 import { z } from 'zod'
 import type { Core } from '#node/core/core.ts'
 import { getRetainedUntil } from '#node/shop/invoices/retention.ts'
-import { isErasable } from '#node/shop/orders/changes/pending-erasure.ts'
 import { isUnpaid } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
+import { listUnfinishedBusiness } from '#node/shop/orders/unfinished-business.ts'
 import type { LogIndex, OrderId } from '#util/ids.ts'
 import { foundOrderSchema, openOrdersListedMax, type ErasureReport } from './erasure.ts'
 
@@ -22,15 +22,17 @@ export function describeOrders(
   { ids, next }: { readonly ids: readonly OrderId[]; readonly next: LogIndex | null },
 ): Page {
   const orders = ids
-    .flatMap((id) => shop.orders.getHead(id) ?? [])
+    .flatMap((id) => shop.orders.get(id) ?? [])
     .map((order) => {
       const heads = shop.invoices.listHeads(order.id)
       const last = heads.at(-1)
+      const waitsFor = listUnfinishedBusiness(shop, order)
       return {
         id: order.id,
         number: order.number,
-        isClosed: isErasable(order),
-        ...(isUnpaid(shop.orders.get(order.id)!) && { isUnpaid: true as const }),
+        isClosed: waitsFor.length === 0,
+        waitsFor,
+        ...(isUnpaid(order) && { isUnpaid: true as const }),
         ...(last && { invoices: { count: heads.length, issuedAt: last.issuedAt } }),
       }
     })
@@ -50,10 +52,10 @@ export async function visitOrders(
   for (let afterIndex: LogIndex | null = 0; afterIndex !== null;) {
     const { orders, next }: Page = await read(afterIndex)
     if (orders.length > 0) await visit?.(orders.map((order) => order.id))
-    for (const { id, number, isClosed, invoices, ...order } of orders) {
+    for (const { id, number, isClosed, waitsFor, invoices, ...order } of orders) {
       report[isClosed ? 'closedOrders' : 'openOrders'] += 1
       const list = isClosed ? order.isUnpaid && unpaid : pending
-      if (list && list.length < openOrdersListedMax) list.push({ id, number })
+      if (list && list.length < openOrdersListedMax) list.push({ id, number, ...(!isClosed && { waitsFor }) })
       report.invoices += invoices?.count ?? 0
       if (invoices && invoices.issuedAt > lastIssuedAt) lastIssuedAt = invoices.issuedAt
     }

@@ -1,5 +1,6 @@
 import { defineModule } from '#node/core/module.ts'
 import { accountsModule } from '#node/shop/accounts/module.ts'
+import { observePendingErasures } from '#node/shop/orders/changes/pending-erasure.ts'
 import { ordersModule } from '#node/shop/orders/module.ts'
 import { recordsModule } from '#node/shop/records/module.ts'
 import {
@@ -27,6 +28,7 @@ export const erasureModule = defineModule({
     expireBuyers,
     recordErasedAddress,
   ],
+  observe: observePendingErasures,
   create: (core, { users, records }) => ({
     erasures: new ErasureService(core, users, records),
     purger: { start: () => startPurging(core, records) },

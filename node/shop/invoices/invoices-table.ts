@@ -148,6 +148,10 @@ export class InvoiceTable extends PublishingTable<typeof invoiceEventTypes> {
     this.connection.run('INSERT OR IGNORE INTO held_invoices ("order") VALUES (?)', order)
   }
 
+  isHeld(order: OrderId): boolean {
+    return this.connection.exists('SELECT 1 FROM held_invoices WHERE "order" = ?', order)
+  }
+
   /** Ends the hold on an order's documents. Returns false if there is none. */
   release(order: OrderId): boolean {
     return this.connection.exists('DELETE FROM held_invoices WHERE "order" = ? RETURNING 1', order)

@@ -402,7 +402,10 @@ export const orderRecordSchema = z.object({
   exchangeFor: orderReferenceSchema.optional(),
   /** Set while the order has an awaited return. It is derived from the history, and stored for an index. */
   awaitsReturn: z.literal(true).optional(),
-  /** The value of `awaitsPickup` at the latest change since feature level 4. Only an index reads it. */
+  /**
+   * Set while goods wait at the counter. A pickup that was made ready below feature level 4 lacks it, because
+   * nobody could mark it as collected.
+   */
   awaitsPickup: z.literal(true).optional(),
   /** Absent until a payment is recorded. */
   payment: orderPaymentSchema.optional(),
@@ -428,20 +431,6 @@ export const orderRecordSchema = z.object({
 /** An order with its lines, status history and personal data. */
 export type OrderRecord = z.infer<typeof orderRecordSchema>
 export type OrderLine = OrderRecord['lines'][number]
-
-/**
- * Returns whether an order is closed, so that its contact data may be erased. The shop then owes neither
- * goods nor money for it, and has no dispute, overshipment or possible duplicate refund to resolve.
- */
-export function isClosed(order: {
-  readonly status: OrderStatus
-  readonly payment?: OrderPayment | null | undefined
-  readonly holds?: readonly Hold[] | undefined
-}): boolean {
-  const { status, payment, holds = [] } = order
-  const isContested = holds.some((hold) => ['disputed', 'overshipped', 'possible-duplicate'].includes(hold))
-  return status !== 'placed' && status !== 'paid' && payment !== 'refund-due' && !isContested
-}
 
 /** An order's latest status and the ids of the cart entries that it bought, as of log index `index`. */
 export const orderUpdateSchema = z.object({

@@ -28,15 +28,7 @@ import { hasNoAccount, readFirstSlice } from './reads/order-pages.ts'
 import type { CommittedPage, OrderPageQuery } from './requests.ts'
 import { ReviewTable } from './review/review-table.ts'
 import { OrderIndex } from './search/order-index.ts'
-import {
-  contactEmail,
-  formerLocale,
-  parseOrder,
-  toOrder,
-  valueOf,
-  withholdsInvoice,
-  type OrderRow,
-} from './stored-order.ts'
+import { contactEmail, formerLocale, parseOrder, toOrder, valueOf, type OrderRow } from './stored-order.ts'
 
 /**
  * The events about an order. Their subject is its id, and their subject version is its revision: the length
@@ -98,17 +90,10 @@ export type OrderRows = AccountRows &
 export type OrderHead = Pick<OrderRecord, 'id' | 'number' | 'user' | 'status' | 'holds'> & {
   readonly index: LogIndex
   readonly payment: OrderPayment | null
-  /**
-   * 1 while the order's invoice is held back: after a jump of the servers' clocks, or during the review after
-   * a restore.
-   */
-  readonly awaitsInvoice: 0 | 1
 }
 
 const selectHead = `SELECT log_index AS "index", id, user, status, ${valueOf('number')} AS number,
-  ${valueOf('payment')} AS payment, ${valueOf('holds')} AS holds,
-  (EXISTS (SELECT 1 FROM held_invoices WHERE "order" = orders.id) OR ${withholdsInvoice}) AS awaitsInvoice
-  FROM orders`
+  ${valueOf('payment')} AS payment, ${valueOf('holds')} AS holds FROM orders`
 type HeadRow = Omit<OrderHead, 'holds'> & { readonly holds: string | null }
 
 function toHead({ holds, ...head }: HeadRow): OrderHead {
@@ -151,6 +136,12 @@ export class OrderTable extends Table {
   ) => void
   /** The module of withdrawals sets this. It returns the units of each line that open return requests claim. */
   countRequested?: (order: OrderRecord) => number[]
+  /**
+   * The module of withdrawals sets this. It returns whether an order has an open return or withdrawal, and
+   * that module calls `touch` whenever the answer may change.
+   */
+  hasOpenRequest?: (id: OrderId) => boolean
+  readonly #touched = new Set<OrderId>()
   readonly #appendEvent: AppendEvent<typeof orderEventTypes>
   readonly #timelines: TimelineTable
   readonly #newest = new CachedMax(this.connection, 'SELECT max(changed_index) FROM orders')
@@ -327,6 +318,22 @@ export class OrderTable extends Table {
     this.connection.run(sql, order.status, index, json, order.id)
     this.index.refresh(order.id)
     this.#newest.invalidate()
+    this.touch(order.id)
+  }
+
+  /**
+   * Notes that the running command may have ended an order's unfinished business. Storing an order does that,
+   * so call it only for business that another table holds.
+   */
+  touch(id: OrderId): void {
+    this.#touched.add(id)
+  }
+
+  /** Returns the orders that were touched since the last call. */
+  takeTouched(): OrderId[] {
+    const ids = [...this.#touched]
+    this.#touched.clear()
+    return ids
   }
 
   /**
@@ -350,7 +357,11 @@ export class OrderTable extends Table {
     return this.connection.exists(`SELECT 1 FROM order_contacts WHERE ${ofOrder}`, id)
   }
 
-  /** Marks an open order for erasure of its personal data when it closes. */
+  isErasurePending(id: OrderId): boolean {
+    return this.connection.exists(`SELECT 1 FROM order_contacts WHERE ${ofOrder} AND is_erasure_pending`, id)
+  }
+
+  /** Marks an order for erasure of its personal data when it closes. */
   markErasurePending(id: OrderId): void {
     this.connection.run(`UPDATE order_contacts SET is_erasure_pending = 1 WHERE ${ofOrder}`, id)
     this.index.refresh(id)

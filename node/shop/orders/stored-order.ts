@@ -130,9 +130,6 @@ export function methodField(field: 'name' | 'pickup'): string {
   return `orders.json ->> '$.quote.shippingMethod.${field}'`
 }
 
-/** A SQL condition for orders whose invoice waits for the review after a restore. */
-export const withholdsInvoice = `json ->> '$.publishedRevision' IS NOT NULL AND json ->> '$.withheldDocuments[0]' IS 0`
-
 /**
  * A SQL condition for paid or shipped orders that have no valid invoice: they have no documents, or only
  * voided ones.

@@ -320,6 +320,20 @@ test.for(['paid', 'unpaid'])(
   },
 )
 
+test('the preview of an erasure names the person’s store credit, with its balance', async () => {
+  const { app } = await startCardShop()
+  const { token } = await guest(app)
+  await fetchFrom(app, '/api/cart/items', { token, json: { sku: 'MUG', quantity: 1 } })
+  const request = { token, headers: { 'idempotency-key': 'key' }, json: { hash: '*', contact } }
+  const id = String((await fetchFrom(app, '/api/orders', request)).json['id']) as OrderId
+  await app.node.orders.change(id, { to: 'paid', reference: 'paid' })
+  await app.node.orders.change(id, { to: 'refunded', reference: 'credit', amount: 123, isStoreCredit: true })
+  const person = { email: contact.email }
+  const { text } = await (await AdminClient.at(app)).post('/admin/erasures/preview', person)
+  expect(text).toMatch(/keep their balances[^]*href="\/admin\/gift-cards\/o[^]*1\.23/)
+  expect(await app.node.erasures.preview(contact.email)).toMatchObject({ rowsByModule: { 'gift-cards': 1 } })
+})
+
 test('a Shopify product becomes a gift card only in a shop that has confirmed how cards are taxed', async () => {
   const { app } = await startCardShop()
   const products = 'Handle,Title,Variant Price,Status,Gift Card\nvoucher,Voucher,25.00,active,true\n'

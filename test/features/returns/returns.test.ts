@@ -434,6 +434,8 @@ describe('staff', () => {
     expect((await ask([one])).status).toBe(201)
     expect((await callAdmin(app, path, { status: 'open' }, 'PATCH')).status).toBe(409)
     await callAdmin(app, 'erasures', { email: contact.email })
+    const [open] = (await callAdmin(app, 'withdrawals?status=open')).json['items']!
+    await callAdmin(app, `withdrawals/${open!.id}/decline`, { message: 'These are worn too, Ada.' })
     const { text } = await fetchFrom(app, '/api/admin/withdrawals/export', { headers: asAdmin })
     expect(text).toMatch(/"state":"declined".*"reason":"too-small".*"sku":"SHIRT-S"/)
     expect(text).not.toMatch(/ada|worn/i)

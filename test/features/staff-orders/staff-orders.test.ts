@@ -145,6 +145,7 @@ test('an erased guest’s parcel can’t be exchanged, because the new order wou
     (await call(app, '', { lines, contact }, { 'Idempotency-Key': 'a' })).json['id'],
   ) as OrderId
   await app.node.orders.change(id, { to: 'shipped' })
+  await app.node.orders.change(id, { to: 'paid', reference: 'paid' })
   await app.node.erasures.erase(contact.email)
   const exchange = { returns: [{ line: 0, quantity: 1 }], lines }
   const { status } = await call(app, `/${id}/exchanges`, exchange, { 'Idempotency-Key': 'b' })

@@ -15,6 +15,7 @@ test('an erased order offers neither tracking nor an invoice, but one that never
   await app.node.quotes.update((settings) => ({ ...settings, shippingRates: [], taxRates: [] }))
   const anonymous = await order(app, { contact: undefined })
   for (const { id } of [erased, anonymous]) await app.node.orders.change(id, { to: 'shipped' })
+  await app.node.orders.change(erased.id, { to: 'paid', reference: 'paid' })
   await app.node.erasures.erase(contact.email)
   const listOffers = async (id: string) => {
     const { text } = await clerk.get(`/admin/orders/${id}`)

@@ -1,6 +1,6 @@
 /** Erases the personal data of random orders during faults. */
 
-import { isClosed } from '#node/shop/orders/order.ts'
+import { listUnfinishedBusiness } from '#node/shop/orders/unfinished-business.ts'
 import { allOrders, voters } from '#test/sim/checkers/convergence.ts'
 import type { Cluster } from '#test/sim/machines/cluster.ts'
 import type { SeededRandom } from '#test/sim/machines/random.ts'
@@ -55,8 +55,8 @@ export class PrivacyOfficer {
   }
 
   /**
-   * Checks after healing that an erased order keeps its contact only while it is open, and that no other
-   * order lost it.
+   * Checks after healing that an erased order keeps its contact only while it has unfinished business, and
+   * that no other order lost it.
    */
   check(): void {
     const [first] = voters(this.#cluster.incarnations())
@@ -67,12 +67,15 @@ export class PrivacyOfficer {
       // An order that was canceled before it reached the log never had a contact.
       if (order === undefined || order.bodyHash === '') continue
       const state = order.contact === undefined ? 'erased' : (order.erasure ?? 'kept')
-      // A payment after cancellation reopens an erased order, and so does a later dispute.
-      const mayBeErased =
-        isClosed(this.#undisputed.has(id) ? { ...order, holds: [] } : order) || order.payment === 'refund-due'
+      const business = listUnfinishedBusiness(first.incarnation.stores.shop, order)
+      // Money can move after the erasure, such as a payment for a canceled order or a chargeback. A dispute can
+      // begin after it too.
+      const mayBeErased = business.every(
+        (one) => one === 'refund' || one === 'payment' || (one === 'dispute' && this.#undisputed.has(id)),
+      )
       const isRight = {
         kept: !this.#erased.has(id),
-        pending: this.#tried.has(id) && !isClosed(order),
+        pending: this.#tried.has(id) && business.length > 0,
         // Most refusals are stored without a contact.
         erased: order.status === 'refused' || (this.#tried.has(id) && mayBeErased),
       }[state]

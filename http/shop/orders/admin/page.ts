@@ -273,7 +273,7 @@ function erasureNotice({ erasure }: OrderRecord): Html | '' {
   if (erasure === undefined) return ''
   return quietNotice(
     t(
-      'This customer’s data will be erased when the order is closed. Print the packing slip first. An invoice keeps the name and address for the retention period.',
+      'This customer’s data will be erased once no goods or money have to move, and no return or dispute is open. Print what you need first. An invoice keeps the name and address for the retention period.',
     ),
   )
 }

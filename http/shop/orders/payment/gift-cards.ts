@@ -44,5 +44,6 @@ export async function previewCardRefund(shop: AppContext, order: OrderRecord, am
 /** Returns whether staff may refund an order as store credit. */
 export function offersStoreCredit(shop: AppContext, order: OrderRecord): boolean {
   const hasCards = shop.fills.has(giftCardTenders)
-  return hasCards && Boolean(order.contact?.email) && !isCardPurchase(order) && !hasHold(order, 'disputed')
+  const hasEmail = Boolean(order.contact?.email) && order.erasure === undefined
+  return hasCards && hasEmail && !isCardPurchase(order) && !hasHold(order, 'disputed')
 }

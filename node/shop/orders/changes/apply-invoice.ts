@@ -12,7 +12,7 @@ import {
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import type { OrderBody } from './order-change.ts'
 import { noSuchOrder } from './outcome.ts'
-import { completeErasure, hasLostContact } from './pending-erasure.ts'
+import { hasLostContact } from './pending-erasure.ts'
 
 /**
  * Issues an order's invoice unless it has one. If the shop has no seller details, `shopName` is printed as
@@ -45,7 +45,6 @@ export function applyInvoice(
     const rest = withInvoicedRevision(tables, released)
     if (withheldDocuments !== undefined || rest !== released) tables.orders.rewrite(rest, index)
     issueDocuments(tables, rest, listDueDocuments(tables, rest, true), seller, formatInstant(atMs))
-    completeErasure(tables, rest, index)
   }
   return succeeded(listDocuments(tables, order))
 }
@@ -57,12 +56,12 @@ export function applyInvoice(
 export function applyHeldInvoice(
   tables: OrderRows,
   { order: id }: OrderBody,
-  { index, atMs }: EntryPosition,
+  { atMs }: EntryPosition,
 ): ApplyOutcome<boolean> {
   if (tables.calendar().isDoubted || !tables.invoices.release(id)) return succeeded(false)
   const order = tables.orders.get(id)!
   const { seller } = tables.pricing.checkoutSettings
   issueDocuments(tables, order, listDueDocuments(tables, order, true), seller, formatInstant(atMs))
-  completeErasure(tables, order, index)
+  tables.orders.touch(id)
   return succeeded(true)
 }

@@ -29,8 +29,9 @@ export function withCards(
   if (refusal !== null) return refusal
   const hooks = tables.orders.giftCards
   // Store credit for a disputed payment could pay the customer twice, and store credit for a gift card would
-  // escape a later chargeback of that card's purchase.
-  const isBarred = isCardPurchase(order) || hasHold(order, 'disputed')
+  // escape a later chargeback of that card's purchase. A pending erasure would delete the address before the
+  // code is mailed.
+  const isBarred = isCardPurchase(order) || hasHold(order, 'disputed') || order.erasure !== undefined
   const canSpend = () => hooks && tables.currency.findOffered(order.currency)
   if (isStoreCredit && (isBarred || !canSpend()))
     return { problem: 'this order can’t be refunded as store credit', path: 'isStoreCredit' }

@@ -18,15 +18,12 @@ import type { LogIndex, OrderId } from '#util/ids.ts'
 import { nested, withValues } from '#util/message.ts'
 import type { HoldBody, OrderBody } from './order-change.ts'
 import { noSuchOrder } from './outcome.ts'
-import { completeErasure } from './pending-erasure.ts'
 import { restartDeadline } from './reopening.ts'
 import { completeIfReady } from './store-change.ts'
 
 function setHold(tables: OrderRows, before: OrderRecord, hold: Hold, isHeld: boolean, index: LogIndex): void {
   const after = withHold(before, hold, isHeld)
-  if (after === before) return
-  tables.orders.update(after, index, isHeld ? 'held' : 'released')
-  completeErasure(tables, after, index)
+  if (after !== before) tables.orders.update(after, index, isHeld ? 'held' : 'released')
 }
 
 /**

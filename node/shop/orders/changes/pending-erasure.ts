@@ -1,23 +1,15 @@
 /**
- * When a customer is erased, an order that the shop still has to work on keeps its personal data. Its erasure
- * is then pending, and is completed when the order closes.
+ * When a customer is erased, an order with unfinished business keeps its personal data. Its erasure is then
+ * pending, and is completed by the command that ends that business.
  */
 
+import type { Observer } from '#node/core/log/commands.ts'
 import { findErasure } from '#node/shop/orders/erased-customer.ts'
-import { omitOfferedTexts } from '#node/shop/orders/offered-texts.ts'
-import { isClosed, type OrderRecord } from '#node/shop/orders/order.ts'
-import type { OrderHead, OrderRows } from '#node/shop/orders/orders-table.ts'
-import { omitPersonalData } from '#node/shop/orders/personal-data.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { isErased } from '#node/shop/orders/placing/insert.ts'
-import type { LogIndex } from '#util/ids.ts'
-
-/**
- * Returns whether an order's personal data can be erased now: the order is closed, and awaits no invoice,
- * which would need the buyer's name.
- */
-export function isErasable(order: OrderHead): boolean {
-  return isClosed(order) && order.awaitsInvoice === 0
-}
+import { listUnfinishedBusiness } from '#node/shop/orders/unfinished-business.ts'
+import type { LogIndex, OrderId } from '#util/ids.ts'
 
 /**
  * Like `findErasure(order) === 'done'`, but false for an order that has shipped without ever having a
@@ -30,12 +22,32 @@ export function hasLostContact(tables: OrderRows, order: OrderRecord): boolean {
 }
 
 /**
- * Erases a stored order's personal data if that is pending and now possible. Returns the order as it is then.
+ * Erases a stored order's personal data, or marks the erasure as pending if the order has unfinished business.
+ * Returns whether the data is erased.
  */
-export function completeErasure(tables: OrderRows, order: OrderRecord, index: LogIndex): OrderRecord {
-  if (order.erasure === undefined || !isErasable(tables.orders.getHead(order.id)!)) return order
-  tables.orders.erasePersonalData(order.id)
-  tables.invoices.eraseBuyers(order.id)
-  tables.erasures.append({ index })
-  return omitOfferedTexts(omitPersonalData(order))
+export function eraseOrder(tables: OrderRows, id: OrderId): boolean {
+  const { orders, invoices } = tables
+  if (listUnfinishedBusiness(tables, orders.read(id)).length > 0) {
+    orders.markErasurePending(id)
+    return false
+  }
+  orders.erasePersonalData(id)
+  invoices.eraseBuyers(id)
+  return true
+}
+
+/** Erases a stored order's personal data if that is pending and now possible. */
+export function completeErasure(tables: OrderRows, id: OrderId, index: LogIndex): void {
+  if (tables.orders.isErasurePending(id) && eraseOrder(tables, id)) tables.erasures.append({ index })
+}
+
+/**
+ * Completes the pending erasures of the orders that a command has touched, as its last step. So no command
+ * has to know that it may end an order's business, and none loses the contact halfway.
+ */
+export function observePendingErasures(tables: OrderRows): ReturnType<Observer<OrderRows>> {
+  tables.orders.takeTouched()
+  return (_result, index) => {
+    for (const id of tables.orders.takeTouched()) completeErasure(tables, id, index)
+  }
 }

@@ -35,10 +35,12 @@ function findDiscount({ discounts }: OrderRows, { quote }: OrderRecord) {
 
 /**
  * Rejects a change that would bill an order's customer, if that customer was erased. Returns null otherwise.
+ * An order that keeps its contact for an open request can still change, because the customer has asked for that.
  */
 export function checkCustomer(tables: OrderRows, order: OrderRecord): Rejection | null {
   const problem = findErasureProblem(order, isErased(tables, order.user))
-  return problem === null ? null : { problem }
+  if (problem === null) return null
+  return order.erasure !== undefined && tables.orders.hasOpenRequest?.(order.id) ? null : { problem }
 }
 
 /**

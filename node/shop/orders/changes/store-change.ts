@@ -5,7 +5,7 @@
 import type { EntryPosition } from '#node/core/log/commands.ts'
 import { formatInstant } from '#node/core/log/outcome.ts'
 import { getLatest } from '#node/shop/orders/ledger/events.ts'
-import { getPublishedName } from '#node/shop/orders/ledger/history.ts'
+import { getPublishedName, getRevision } from '#node/shop/orders/ledger/history.ts'
 import { isInReview, withHold } from '#node/shop/orders/ledger/holds.ts'
 import {
   issueDocuments,
@@ -15,7 +15,7 @@ import {
 } from '#node/shop/orders/ledger/invoicing.ts'
 import { findImpliedStatus, isAborted, isOpenStatus } from '#node/shop/orders/ledger/ledger.ts'
 import { canExpire } from '#node/shop/orders/ledger/lifecycle.ts'
-import { withEntry } from '#node/shop/orders/ledger/state-machine.ts'
+import { getOrderAtRevision, withEntry } from '#node/shop/orders/ledger/state-machine.ts'
 import { countRestocked } from '#node/shop/orders/ledger/units.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
@@ -32,7 +32,6 @@ import {
 } from '#node/shop/orders/shipments/shipments.ts'
 import type { LogIndex } from '#util/ids.ts'
 import { bySystem } from './entries.ts'
-import { completeErasure } from './pending-erasure.ts'
 
 /**
  * Applies the side effects of an order's change. It restocks units, and releases the uses of its discounts
@@ -92,6 +91,18 @@ function withMarks(order: OrderRecord): OrderRecord {
   return isOvershipped || isBack ? withHold(decided, 'overshipped', isOvershipped) : decided
 }
 
+/**
+ * Returns the order with `awaitsPickup` updated. Only an entry that puts goods on the counter, or back into
+ * the order, sets it. So a refund does not list a pickup that has never had the mark.
+ */
+function withPickupMark(order: OrderRecord): OrderRecord {
+  const { awaitsPickup: isMarked, ...unmarked } = order
+  if (!awaitsPickup(order)) return unmarked
+  const isNew = (): boolean =>
+    isShipment(getLatest(order)) || !awaitsPickup(getOrderAtRevision(order, getRevision(order) - 1))
+  return isMarked || isNew() ? { ...unmarked, awaitsPickup: true } : unmarked
+}
+
 /** Stores an order with a new history entry, publishes the entry's events, and updates the stock. */
 export function recordEntry(
   tables: OrderRows,
@@ -115,11 +126,7 @@ export function recordChange(
   given: OrderRecord,
   { index, atMs }: EntryPosition,
 ): OrderRecord {
-  const { awaitsPickup: _awaited, ...marked } = withMarks(given)
-  const changed = withInvoicedRevision(
-    tables,
-    awaitsPickup(given) ? { ...marked, awaitsPickup: true } : marked,
-  )
+  const changed = withInvoicedRevision(tables, withPickupMark(withMarks(given)))
   const { withheldDocuments: withheld = [] } = changed
   const { seller } = tables.pricing.checkoutSettings
   const due = listDueDocuments(tables, changed, seller !== null && isDueForInvoice(before, changed))
@@ -137,8 +144,8 @@ export function recordChange(
 }
 
 /**
- * Stores a changed order like `recordChange`. Then it completes a pending erasure if the order is now closed,
- * and marks the order as `shipped` if it needs no further parcel.
+ * Stores a changed order like `recordChange`. Then it marks the order as `shipped` if it needs no further
+ * parcel.
  */
 export function storeChange(
   tables: OrderRows,
@@ -146,13 +153,13 @@ export function storeChange(
   changed: OrderRecord,
   position: EntryPosition,
 ): OrderRecord {
-  const kept = completeErasure(tables, recordChange(tables, before, changed, position), position.index)
-  completeIfReady(tables, kept, position)
-  return kept
+  const stored = recordChange(tables, before, changed, position)
+  completeIfReady(tables, stored, position)
+  return stored
 }
 
 /**
- * Records an order as `shipped` if it needs no further parcel, which closes it. An order with a pre-ordered
+ * Records an order as `shipped` if it needs no further parcel. An order with a pre-ordered
  * download is left to `completeReleased`, because this command may not know the shop's day.
  */
 export function completeIfReady(tables: OrderRows, order: OrderRecord, position: EntryPosition): void {

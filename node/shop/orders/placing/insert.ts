@@ -8,9 +8,10 @@ import { getPublishedName, getRevision } from '#node/shop/orders/ledger/history.
 import { putInReview } from '#node/shop/orders/ledger/holds.ts'
 import { findImpliedStatus } from '#node/shop/orders/ledger/ledger.ts'
 import { hasOffer } from '#node/shop/orders/offered-texts.ts'
-import { isClosed, type OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { pickPersonalData, omitPersonalData } from '#node/shop/orders/personal-data.ts'
+import { listUnfinishedBusiness } from '#node/shop/orders/unfinished-business.ts'
 import type { LogIndex, Tag, UserId } from '#util/ids.ts'
 
 /**
@@ -79,7 +80,9 @@ export function withPersonal(
   // Record an erasure, which makes the voters compact their Raft log. This order's log entry contains
   // personal data of the erased user, and must not stay on disk.
   tables.erasures.append({ index })
-  return isClosed(order) ? order : { ...order, ...personal, erasure: 'pending' }
+  return listUnfinishedBusiness(tables, order).length === 0
+    ? order
+    : { ...order, ...personal, erasure: 'pending' }
 }
 
 /**

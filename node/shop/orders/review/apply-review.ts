@@ -9,7 +9,6 @@ import { formatInstant, type ApplyOutcome } from '#node/core/log/outcome.ts'
 import { effect, failed, succeeded } from '#node/core/module.ts'
 import type { OrderBody, Release } from '#node/shop/orders/changes/order-change.ts'
 import { noSuchOrder } from '#node/shop/orders/changes/outcome.ts'
-import { completeErasure } from '#node/shop/orders/changes/pending-erasure.ts'
 import { restartDeadline } from '#node/shop/orders/changes/reopening.ts'
 import { publishEntry } from '#node/shop/orders/changes/store-change.ts'
 import { isCardPurchase, listCardShares } from '#node/shop/orders/ledger/gift-cards.ts'
@@ -85,7 +84,6 @@ export function applyRelease(
   } else if (due.length > 0) tables.orders.rewrite(after, index)
   issueDocuments(tables, after, due, seller, formatInstant(atMs))
   if (isCardPurchase(after)) tables.orders.giftCards?.followPurchase(after, position)
-  completeErasure(tables, after, index)
   return succeeded(omitPersonalData(after), orderReleased({ id: after.id }))
 }
 

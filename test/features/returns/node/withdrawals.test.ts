@@ -120,6 +120,7 @@ test('an erased customer’s withdrawal text is kept while its order is open, an
   })
   expect(await cluster.run(withdrawals.get(id))).toMatchObject({ statement })
   await cluster.run(orders.change(order, { to: 'cancelled' }))
+  await cluster.run(withdrawals.update(id, { isResolved: true, periodDays: 14 }))
   expect(await cluster.run(withdrawals.get(id))).toMatchObject({ receivedAt, order: { id: order } })
   expect(await isInFilesAfterPurge(cluster, 'Walter Widerruf')).toBe(false)
 })

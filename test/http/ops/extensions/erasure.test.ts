@@ -54,7 +54,7 @@ test('erasing a customer removes an extension’s data from orders and events, a
   expect(moved.text).toContain('only for the previous address')
   await staff('PATCH', `orders/${id}`, { status: 'shipped' })
   const open = [
-    await staff('POST', `orders/${id}/exchanges`, { returns: one, lines }),
+    await staff('POST', `orders/${id}/exchanges`, { returns: one, lines, restock: true }),
     await staff('POST', 'orders', { lines, contact, metadata }),
   ]
   await staff('DELETE', `orders/${(await buy()).id}`)
@@ -65,6 +65,8 @@ test('erasing a customer removes an extension’s data from orders and events, a
   expect(await read('orders')).toContain('zq-code')
   for (const { json } of open) await staff('PATCH', `orders/${String(json['id'])}`, { status: 'shipped' })
   await staff('POST', `orders/${id}/credits`, { reference: 'b', lines: one })
+  for (const unpaid of (await staff('GET', 'orders?open=shipped-unpaid')).json['items']!)
+    await staff('PATCH', `orders/${unpaid.id}`, { status: 'paid', reference: 'c' })
   for (const path of ['orders', 'events', 'audit-log']) expect(await read(path), path).toEqual([])
   expect((await staff('GET', `orders/${id}`)).json['metadata']).toEqual({ erp: 'retained' })
   expect(await read('invoices')).toEqual(['zq-name', 'zq-note'])

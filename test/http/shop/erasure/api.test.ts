@@ -14,8 +14,9 @@ test('the erasure API previews and erases a person’s data, defers it for an op
     formerAccounts: [],
     closedOrders: 0,
     openOrders: 1,
-    pending: [{ id, number: expect.any(String) }],
+    pending: [{ id, number: expect.any(String), waitsFor: ['delivery'] }],
     withdrawals: 0,
+    giftCards: 0,
     isSubscriber: false,
     records: 0,
     invoices: 0,
@@ -51,7 +52,7 @@ test('the admin page erases a customer’s data only after staff confirm the pre
   const preview = async (given: string): Promise<string> =>
     (await clerk.post('/admin/erasures/preview', { email: given })).text
   expect(await preview('eve@example.org')).toContain('No account or orders')
-  expect(await preview(email)).toMatch(new RegExp(`/admin/orders/${id}[^]*Yes, erase`))
+  expect(await preview(email)).toMatch(new RegExp(`/admin/orders/${id}[^]*Not shipped[^]*Yes, erase`))
   expect((await clerk.get('/admin/orders?sort=newest')).text).not.toContain('Erasure pending')
   expect((await clerk.post('/admin/erasures', { email })).text).toContain('Customer data erased')
   for (const path of ['/admin/orders?sort=newest', `/admin/orders/${id}`])

@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest'
 import { listStoredCredits } from '#node/shop/orders/ledger/credits.ts'
 import { getLedger } from '#node/shop/orders/ledger/ledger.ts'
-import { isClosed } from '#node/shop/orders/order.ts'
+import { listUnfinishedBusiness } from '#node/shop/orders/unfinished-business.ts'
 import { recordDisputes, recordRefunds } from '#node/shop/payments/commands.ts'
 import { problem, signEvent } from '#test/fixtures/paypal/account.ts'
 import type { Dispute } from '#test/fixtures/paypal/disputes.ts'
@@ -358,7 +358,7 @@ test.for([
     account.dispute(url, given.outcome, refunded)
     await shop.deliverAll('paypal')
     expect(shop.order.holds).toContain('possible-duplicate')
-    expect(isClosed(shop.order)).toBe(false)
+    expect(listUnfinishedBusiness(shop.cluster.primary!.stores.shop, shop.order)).toContain('dispute')
     expect(
       shop.cluster.primary!.stores.shop.orders.page({ open: 'unresolved', limit: 1 }).items,
     ).toHaveLength(1)

@@ -1,0 +1,55 @@
+/** The one rule for whether the shop still has to deal with an order, and so needs to know its customer. */
+
+import { z } from 'zod'
+import { hasHold, isInReview } from './ledger/holds.ts'
+import { isOpenStatus, isUnpaid } from './ledger/ledger.ts'
+import type { OrderRecord } from './order.ts'
+import type { OrderRows } from './orders-table.ts'
+
+/**
+ * The kinds of unfinished business:
+ * - `delivery`: the order is open, so goods have yet to ship, or a download has yet to be handed over.
+ * - `pickup`: goods wait at the counter.
+ * - `return`: credited goods have yet to come back.
+ * - `payment`: the customer's money has yet to arrive.
+ * - `refund`: the shop owes money, or its refund is still in progress.
+ * - `request`: a request for a return, or a withdrawal, is open.
+ * - `dispute`: a dispute, an overshipment or a possible duplicate refund is unresolved.
+ * - `invoice`: the invoice is held back, after a jump of the clocks or during the review after a restore.
+ */
+export const businessSchema = z.enum([
+  'delivery',
+  'pickup',
+  'return',
+  'payment',
+  'refund',
+  'request',
+  'dispute',
+  'invoice',
+])
+/** Something that has yet to happen to an order. */
+export type Business = z.infer<typeof businessSchema>
+
+/**
+ * Returns whether the shop waits for money. A shop that offers no payment method is paid outside of Souk, so
+ * its orders wait only once staff have recorded a part of their money.
+ */
+function awaitsPayment(order: OrderRecord): boolean {
+  if (order.isPaymentProcessing || order.payment === 'repayment-due') return true
+  return (order.paymentMethod ?? order.payment) !== undefined && isUnpaid(order)
+}
+
+/** Returns an order's unfinished business. The order is **closed** while it has none. */
+export function listUnfinishedBusiness({ orders, invoices }: OrderRows, order: OrderRecord): Business[] {
+  const isUnfinished: Record<Business, boolean> = {
+    delivery: isOpenStatus(order.status),
+    pickup: order.awaitsPickup === true,
+    return: order.awaitsReturn === true,
+    payment: awaitsPayment(order),
+    refund: order.payment === 'refund-due',
+    request: orders.hasOpenRequest?.(order.id) === true,
+    dispute: (['disputed', 'overshipped', 'possible-duplicate'] as const).some((one) => hasHold(order, one)),
+    invoice: invoices.isHeld(order.id) || (isInReview(order) && order.withheldDocuments?.[0] === 0),
+  }
+  return businessSchema.options.filter((business) => isUnfinished[business])
+}

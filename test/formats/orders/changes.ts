@@ -1,0 +1,145 @@
+/**
+ * The answers that have changed since the recorded release. Each change computes the new answer from
+ * the release's own answers, without the product's code. No change merely ignores a value.
+ */
+
+import { sumBy } from 'es-toolkit/math'
+import type { RecordedShop } from './recording.ts'
+
+/** A change of the answers whose paths match. `apply` returns the body that this tree must respond with. */
+type Change = {
+  readonly name: string
+  readonly paths: RegExp
+  readonly apply: (body: never, shop: RecordedShop) => unknown
+}
+
+type Row = Readonly<Record<string, string>>
+type Csv = { readonly columns: readonly string[]; readonly rows: readonly Row[] }
+type Money = { readonly amount: number }
+/** An entry of an order's `history` in the API. */
+type Entry = {
+  readonly status: string
+  readonly by: string
+  readonly reference?: string
+  readonly amount?: Money
+  readonly exchange?: object
+  readonly paymentMethod?: string
+  readonly giftCards?: readonly { readonly amount: Money }[]
+}
+type Order = { readonly paymentMethod?: string; readonly history: readonly Entry[] }
+
+const orderExports = /^orders\/export/
+
+function findBody({ readings }: RecordedShop, path: string): unknown {
+  return readings.find((reading) => reading.path === path)!.answer.body
+}
+
+/** Returns an export of orders in which each row has the cells that `change` returns. */
+function changeRows(csv: Csv, shop: RecordedShop, change: (row: Row, order: Order) => Row): Csv {
+  const rows = csv.rows.map((row) => ({
+    ...row,
+    ...change(row, findBody(shop, `orders/${row['Id']}`) as Order),
+  }))
+  return { ...csv, rows }
+}
+
+/**
+ * Returns the methods of an order's payments of money, oldest first. Staff record a payment under the order's
+ * method at that time, which no order stores for the time before its first change of the method.
+ */
+function listPaidMethods({ history, paymentMethod }: Order): string[] {
+  const isVoided = ({ by, reference }: Entry): boolean =>
+    by === 'admin' && history.some((one) => one.status === 'payment-voided' && one.reference === reference)
+  const isMoney = (entry: Entry): boolean => !entry.exchange && !entry.giftCards && entry.amount!.amount > 0
+  let chosen = history.some((entry) => entry.paymentMethod) ? undefined : paymentMethod
+  return history.flatMap((entry) => {
+    chosen = entry.paymentMethod ?? chosen
+    if (entry.status !== 'paid' || !isMoney(entry) || isVoided(entry)) return []
+    return entry.by === 'system' ? 'online' : (chosen ?? [])
+  })
+}
+
+/** Returns the cell with the gift cards' part of an order's payments or refunds. */
+function sumCards({ history }: Order, status: 'paid' | 'refunded'): string {
+  const shares = history.flatMap((entry) => (entry.status === status ? (entry.giftCards ?? []) : []))
+  return (sumBy(shares, ({ amount }) => amount.amount) / 100).toFixed(2)
+}
+
+function dropEmpty(references = ''): string {
+  return references.split(', ').filter(Boolean).join(', ')
+}
+
+/** Rewords the sentences of an invoice that say what was paid, and what gift cards have paid. */
+function nameCardOnce(text: string): string {
+  const sentences = /Already paid: ([^ ]+)\. Prepaid by gift card: ([^ ]+)\./
+  const toCents = (price: string): number => Number(price.replaceAll(/\D/g, ''))
+  return text.replace(sentences, (both, paid: string, byCard: string) => {
+    if (paid === byCard) return `Prepaid by gift card: ${byCard}.`
+    return toCents(paid) > toCents(byCard) ? `Already paid: ${paid}. Of that, by gift card: ${byCard}.` : both
+  })
+}
+
+/** The changes that were made on purpose. */
+export const intendedChanges: readonly Change[] = [
+  {
+    name: 'the export’s `Payment method` is the method that last paid money',
+    paths: orderExports,
+    apply: (csv: Csv, shop) =>
+      changeRows(csv, shop, (_row, order) => ({
+        'Payment method': listPaidMethods(order).at(-1) ?? order.paymentMethod ?? '',
+      })),
+  },
+  {
+    name: 'the export’s references have no comma for a gift card, which has no reference',
+    paths: orderExports,
+    apply: (csv: Csv, shop) =>
+      changeRows(csv, shop, (row) => ({
+        'Payment reference': dropEmpty(row['Payment reference']),
+        'Refund reference': dropEmpty(row['Refund reference']),
+      })),
+  },
+  {
+    name: 'the export of a shop with gift cards has two more columns',
+    paths: orderExports,
+    apply(csv: Csv, shop) {
+      if ((findBody(shop, 'gift-cards?limit=100') as unknown[]).length === 0) return csv
+      const { rows } = changeRows(csv, shop, (row, order) => ({
+        // A refused order has no amounts.
+        'Paid by gift card': row['Paid'] === '' ? '' : sumCards(order, 'paid'),
+        'Refunded to gift card': row['Paid'] === '' ? '' : sumCards(order, 'refunded'),
+      }))
+      return { columns: [...csv.columns, 'Paid by gift card', 'Refunded to gift card'], rows }
+    },
+  },
+  {
+    name: 'an invoice names a gift card’s payment once',
+    paths: /^invoices\/.*\/pdf$/,
+    apply: (texts: string[]) => texts.map(nameCardOnce),
+  },
+]
+
+/**
+ * The answers that this tree gets wrong. They apply after the intended changes. Whoever fixes a fault deletes
+ * it here, because the replay then fails.
+ */
+export const knownFaults: readonly Change[] = [
+  {
+    name: 'the export’s `Payment method` ignores a later payment by a method that has paid before',
+    paths: orderExports,
+    apply: (csv: Csv, shop) =>
+      changeRows(csv, shop, (row, order) => ({
+        'Payment method': [...new Set(listPaidMethods(order))].at(-1) ?? row['Payment method']!,
+      })),
+  },
+  {
+    name: 'the export’s `Payment method` is the chosen method while money is due, though another has paid',
+    paths: orderExports,
+    apply: (csv: Csv, shop) =>
+      changeRows(csv, shop, (row, order): Row => {
+        const { paymentMethod: chosen } = order
+        const isDue = ['placed', 'shipped'].includes(row['Status']!) && Number(row['Amount due']) > 0
+        const isAwaited = isDue && chosen && !listPaidMethods(order).includes(chosen)
+        return isAwaited ? { 'Payment method': chosen } : {}
+      }),
+  },
+]

@@ -15,6 +15,7 @@ import {
 } from '#http/core/ui/admin-lists.ts'
 import {
   badge,
+  finePrint,
   hidden,
   nextPageLink,
   paragraph,
@@ -43,6 +44,7 @@ import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { hasShipment } from '#node/shop/orders/shipments/shipments.ts'
 import { ignoreExpected } from '#util/errors.ts'
 import { changeWithdrawal, exportWithdrawals } from './actions.ts'
+import { findOutcome } from './node/returns.ts'
 import { openCountMax, withdrawalIdSchema, type Withdrawal } from './node/withdrawal.ts'
 import { returnCard } from './return-admin.ts'
 import { listOfOrder } from './returns.ts'
@@ -56,8 +58,18 @@ const listQuery = withdrawalsQuery.pick({ status: true, cursor: true })
 const shownPerOrder = 5
 const exactTime = { dateStyle: 'long', timeStyle: 'long' } as const
 
-function badges({ resolvedAt, order, isLate, return: request }: Withdrawal): Html {
-  const status = resolvedAt === null ? badge(t('withdrawal|Open'), 'placed') : badge(t('Resolved'))
+const outcomeLabels = {
+  settled: msg('Completed'),
+  declined: msg('return|Declined'),
+  closed: msg('Closed without refund'),
+  cancelled: msg('Canceled by the customer'),
+}
+
+function badges(withdrawal: Withdrawal): Html {
+  const { resolvedAt, order, isLate, return: request } = withdrawal
+  const outcome = findOutcome(withdrawal)
+  const resolved = outcome === null ? t('Resolved') : t(outcomeLabels[outcome])
+  const status = resolvedAt === null ? badge(t('withdrawal|Open'), 'placed') : badge(resolved)
   return html`${status} ${request && badge(t('noun|Return'))}
   ${order === null && badge(t('Unmatched'), 'pending')} ${isLate && badge(t('Possibly late'), 'pending')}`
 }
@@ -125,9 +137,13 @@ async function listView({ shop, context }: AdminVisit): Promise<View> {
   ]
   const rows = items.map((item) => row(shop, item))
   const heads = [selectAllCheckbox(), t('Customer'), t('Order'), t('Status')]
+  const closingEffect = t(
+    'Marking a return as resolved closes it without a refund, and tells its customer so.',
+  )
   const list = html`<form method="post" class="selectable" action="${path}">
     ${hidden({ status: status === 'open' ? 'resolved' : 'open' })}
     ${table('list withdrawals breakable', heads, rows)}
+    ${status === 'open' && items.some((item) => item.return) && finePrint(closingEffect)}
     ${toolbar(secondaryButton(status === 'open' ? t('Mark selected as resolved') : t('Reopen selected')))}
   </form>`
   const legal = { a: linkTo('/admin/legal') }
@@ -204,7 +220,8 @@ function orderCard({ order, statement, isLate }: Withdrawal, form: Html): Html {
   return section(t('Order'), card)
 }
 
-function statusCard(shop: AppContext, { id, resolvedAt, return: request }: Withdrawal): Html {
+function statusCard(shop: AppContext, withdrawal: Withdrawal): Html {
+  const { id, resolvedAt, return: request } = withdrawal
   const button = (status: string, label: string, style = '') =>
     buttonForm(`${path}/${id}`, label, style, hidden({ status }))
   const advice = request
@@ -214,7 +231,9 @@ function statusCard(shop: AppContext, { id, resolvedAt, return: request }: Withd
     resolvedAt === null ? advice : tHtml('Resolved {time}.', { time: relativeTime(shop, resolvedAt) })
   const action =
     resolvedAt === null ? button('resolved', t('Mark as resolved')) : button('open', t('Reopen'), 'secondary')
-  const card = html`${paragraph(text)} ${action}`
+  // An open return is closed in its own card, and a settled one is reopened by voiding its credit.
+  const hasAction = !request || (resolvedAt !== null && findOutcome(withdrawal) !== 'settled')
+  const card = html`${paragraph(text)} ${hasAction && action}`
   return section(t('Status'), card)
 }
 

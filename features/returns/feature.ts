@@ -12,16 +12,27 @@ import { mailFooterLinks } from '#http/shop/content/slots.ts'
 import { dashboardFeature } from '#http/shop/dashboard/feature.ts'
 import { dashboardProblems } from '#http/shop/dashboard/slots.ts'
 import { ordersFeature } from '#http/shop/orders/feature.ts'
-import { shopperOrderBlocks, orderNotices, scannedReturns } from '#http/shop/orders/slots.ts'
+import {
+  shopperOrderBlocks,
+  shopperOrderNotices,
+  orderNotices,
+  scannedReturns,
+} from '#http/shop/orders/slots.ts'
 import { adminWithdrawalRoutes } from './admin-api.ts'
 import { adminWithdrawalPages, withdrawalNotices, openWithdrawalItems, scannedReturnCards } from './admin.ts'
 import { withdrawalMails } from './mail.ts'
 import { returnsModule } from './node/module.ts'
 import { adminReturnPages, returnClaims, returnPrefill } from './return-admin.ts'
-import { returnPages } from './return-pages.ts'
+import { openReturnRemarks, returnPages } from './return-pages.ts'
 import { returnsSetting, withdrawalEvents } from './schemas.ts'
 import { withdrawalRoutes } from './store-api.ts'
-import { withdrawalPages, withdrawalButton, orderWithdrawalHtml, listWithdrawalLinks } from './storefront.ts'
+import {
+  withdrawalPages,
+  withdrawalButton,
+  orderWithdrawalsHtml,
+  orderWithdrawalLink,
+  listWithdrawalLinks,
+} from './storefront.ts'
 
 /** The withdrawal function of EU consumer law, and returns. */
 export const returnsFeature = defineFeature({
@@ -49,7 +60,9 @@ export const returnsFeature = defineFeature({
   mails: withdrawalMails,
   fills: [
     storefrontNavigation.fill({ read: withdrawalButton }),
-    shopperOrderBlocks.fill({ render: orderWithdrawalHtml }),
+    shopperOrderNotices.fill({ render: orderWithdrawalsHtml }),
+    shopperOrderBlocks.fill({ render: orderWithdrawalLink }),
+    openReturnRemarks,
     mailFooterLinks.fill({ list: listWithdrawalLinks }),
     orderNotices.fill({ position: 20, permission: 'orders:read', render: withdrawalNotices }),
     scannedReturns.fill({ permission: 'orders:read', render: scannedReturnCards }),

@@ -15,8 +15,10 @@ import { isLinkable, getOrderLinks } from '#http/shop/orders/order-links.ts'
 import { findOrderNumber } from '#http/shop/orders/typed-number.ts'
 import type { ShopEvent } from '#node/api.ts'
 import type { returnsModule } from './node/module.ts'
+import { findOutcome } from './node/returns.ts'
 import type { Statement, Withdrawal } from './node/withdrawal.ts'
-import { describeItems, getReturnAddress, listShown } from './returns.ts'
+import { listRest } from './progress.ts'
+import { describeItems, getReturnAddress } from './returns.ts'
 import { listReceiptFacts } from './storefront.ts'
 
 type Rule = MailRule<ShopEvent<typeof returnsModule>>
@@ -90,19 +92,19 @@ function describeWithdrawal(shop: AppContext, withdrawal: Withdrawal, statement:
 }
 
 /**
- * Returns the e-mail about a return to its customer: where to send the parcel, or why staff have declined it. It
- * goes to the order's current address, because its link opens the order. `state` is that of the e-mail's event,
- * because the admin shows and resends the e-mail after the return has moved on.
+ * Returns the e-mail about a return to its customer: where to send the parcel, why staff have declined it, or
+ * that they have closed it. It goes to the order's current address, because its link opens the order. `state` is
+ * that of the e-mail's event, because the admin shows and resends the e-mail after the return has moved on.
  */
 async function draftReturn(
   shop: AppContext,
   withdrawal: Withdrawal,
-  state: 'requested' | 'declined',
+  state: 'requested' | 'declined' | 'closed',
 ): Promise<MailDraft> {
   const { i18n } = shop
   const order = await loadOrder(shop, withdrawal.order!.id)
   const title = i18n.t(`withdraw.return.${state}`)
-  const items = state === 'declined' ? listShown(withdrawal) : withdrawal.return!.items
+  const items = state === 'requested' ? withdrawal.return!.items : listRest(withdrawal)
   const blocks = factsTable(describeItems(shop, order, items))
   if (state === 'requested') {
     blocks.push(...paragraph(i18n.t('withdraw.sendTo')), ...paragraph(getReturnAddress(shop)))
@@ -115,6 +117,7 @@ async function draftReturn(
     title,
     intro:
       (state === 'declined' && withdrawal.statement?.reply) ||
+      (state === 'closed' && i18n.t('withdraw.closedText')) ||
       i18n.t('withdraw.returnOf', {
         number: order.number!,
         time: formatZonedTime(i18n, withdrawal.receivedAt),
@@ -151,6 +154,16 @@ export const withdrawalMails: readonly Rule[] = [
     to: 'customer',
     draft: (shop, { withdrawal }) =>
       withdrawal?.statement?.reply ? draftReturn(shop, withdrawal, 'declined') : null,
+    findLocale,
+  },
+  {
+    on: 'withdrawal.closed',
+    to: 'customer',
+    // Skip the e-mail if staff have reopened the return meanwhile.
+    draft: (shop, { withdrawal }) =>
+      withdrawal?.statement && findOutcome(withdrawal) === 'closed'
+        ? draftReturn(shop, withdrawal, 'closed')
+        : null,
     findLocale,
   },
   { on: 'withdrawal.received', to: 'merchant', draft: withStatement(describeWithdrawal) },

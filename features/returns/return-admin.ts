@@ -5,7 +5,7 @@ import { hasPermission, type Permission } from '#http/core/auth/roles.ts'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { check } from '#http/core/routes/input.ts'
 import { bestEffort, readForm, seeOther } from '#http/core/routes/page.ts'
-import { buttonLink, factList, paragraph, toolbar } from '#http/core/ui/components.ts'
+import { buttonLink, factList, hidden, paragraph, toolbar } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import { settingPages } from '#http/core/ui/forms/editor.ts'
 import {
@@ -26,8 +26,9 @@ import { listExchanges } from '#node/shop/orders/ledger/exchanges.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { countRequested, listUnsettled } from './node/returns.ts'
 import { statementLengthsMax, type Withdrawal } from './node/withdrawal.ts'
-import { describeItems, listOfOrder, listShown } from './returns.ts'
-import { addressLengthMax, declineBody, getReturnState, pathWithdrawal, returnsSetting } from './schemas.ts'
+import { listRest, listSettled, nameState } from './progress.ts'
+import { describeItems, listOfOrder } from './returns.ts'
+import { addressLengthMax, declineBody, pathWithdrawal, returnsSetting } from './schemas.ts'
 import { withdrawalsOf } from './service.ts'
 
 /** Returns the fields that fill in the forms of the refund and the exchange with a return's unsettled units. */
@@ -73,7 +74,7 @@ export const returnClaims = requestedUnits.fill({
     countRequested(order, (await bestEffort(listOfOrder(shop, order, true))) ?? []),
 })
 
-/** Renders the links to the forms that settle a return, and the form that declines it. */
+/** Renders the links to the forms that settle a return, and the forms that decline or close it. */
 function actionsHtml({ shop, staff }: AdminVisit, order: OrderRecord, one: Withdrawal): Content {
   // The links only name the return, because the fields of 500 lines don't fit into a URL.
   const query = toQueryString({ revision: formatRevision(shop, order), return: one.id })
@@ -93,12 +94,18 @@ function actionsHtml({ shop, staff }: AdminVisit, order: OrderRecord, one: Withd
     'secondary',
     message,
   )
+  const close = buttonForm(`/admin/withdrawals/${one.id}`, t('Close return'), 'secondary', [
+    hidden({ status: 'resolved' }),
+    paragraph(t('The customer is told that these items were not refunded or exchanged.')),
+  ])
   return [
     toolbar(
       link('orders:write', 'exchange', t('Review exchange')),
       link('payments:write', 'refund', t('Review refund')),
     ),
-    hasPermission(staff, 'orders:write') ? disclosure(t('Decline return'), decline) : '',
+    hasPermission(staff, 'orders:write')
+      ? [disclosure(t('Decline return'), decline), disclosure(t('Close without refund or exchange'), close)]
+      : '',
   ]
 }
 
@@ -111,8 +118,8 @@ export function returnCard(visit: AdminVisit, order: OrderRecord, one: Withdrawa
   if (!one.return) return ''
   const i18n = shop.branding.admin
   const isOpen = one.resolvedAt === null
-  const items = isOpen ? listUnsettled(one.return.items) : listShown(one)
-  return section(i18n.t(`withdraw.return.${getReturnState(one)}`), [
+  const items = [...listRest(one), ...(isOpen ? [] : listSettled(order, one))]
+  return section(i18n.t(nameState(one)), [
     factList('statement', describeItems(shop, order, items, { ...shop, i18n })),
     isOpen ? actionsHtml(visit, order, one) : '',
     one.statement?.reply && hasPermission(staff, 'customers:read') ? paragraph(one.statement.reply) : '',

@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import { check } from '#http/core/routes/input.ts'
-import { readForm, seeOther, visitors, type Visit } from '#http/core/routes/page.ts'
+import { bestEffort, readForm, seeOther, visitors, type Visit } from '#http/core/routes/page.ts'
 import { keyField } from '#http/core/routes/request-schemas.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { coreAssets } from '#http/core/ui/assets/sources.ts'
@@ -17,14 +17,21 @@ import {
   paragraph,
   textLink,
 } from '#http/core/ui/components.ts'
-import { field, fieldGroup, type Content, type FormValues } from '#http/core/ui/forms/fields.ts'
+import { field, fieldGroup, type Content, type Errors, type FormValues } from '#http/core/ui/forms/fields.ts'
+import { buttonForm } from '#http/core/ui/forms/form-page.ts'
 import { shopperFormHtml } from '#http/core/ui/forms/shopper-form.ts'
 import { withProblemStatus } from '#http/core/ui/problem-view.ts'
 import { orderBarcode } from '#http/shop/orders/barcode.ts'
 import { translateOrder } from '#http/shop/orders/language.ts'
+import { shopperOrderRemarks } from '#http/shop/orders/slots.ts'
 import { forCustomer, orderPath, type OrderAccess } from '#http/shop/orders/storefront/access.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import { pickLines } from '#node/shop/orders/shipments/fulfillment.ts'
+import { hasShipment } from '#node/shop/orders/shipments/shipments.ts'
 import { rethrowUnless } from '#util/errors.ts'
-import { returnReasons, type Withdrawal } from './node/withdrawal.ts'
+import { findOutcome } from './node/returns.ts'
+import { returnReasons, withdrawalIdSchema, type Withdrawal } from './node/withdrawal.ts'
+import { listAwaited, listRest, listSettled, nameState } from './progress.ts'
 import {
   describeItems,
   describeWish,
@@ -32,16 +39,38 @@ import {
   listOffered,
   listReturnable,
   listOfOrder,
-  listShown,
   submitReturn,
 } from './returns.ts'
-import { getReturnState, returnBody } from './schemas.ts'
+import { returnBody } from './schemas.ts'
+import { withdrawalsOf } from './service.ts'
 
-/** Renders a return's state and items, and what staff have replied. */
-function returnHtml(shop: AppContext, { found }: OrderAccess, one: Withdrawal): Content {
-  return html`<h2>${shop.i18n.t(`withdraw.return.${getReturnState(one)}`)}</h2>
-    ${paragraph(one.statement?.reply, 'reply')}
-    ${factList('return-items', describeItems(shop, found.order, listShown(one)))}`
+/** Renders a return's state, what staff have replied, and what has become of each unit. */
+function returnHtml(shop: AppContext, { found: { order } }: OrderAccess, one: Withdrawal): Content {
+  const { i18n } = shop
+  const rest = describeItems(shop, order, listRest(one))
+  const settled = describeItems(shop, order, listSettled(order, one))
+  const awaited = pickLines(translateOrder(shop, order), listAwaited(order, one))
+  const items = awaited.map(({ quantity, title }) => `${quantity} × ${title}`).join(', ')
+  const reply = findOutcome(one) === 'closed' ? i18n.t('withdraw.closedText') : one.statement?.reply
+  return html`<h2>${i18n.t(nameState(one))}</h2>
+    ${paragraph(reply, 'reply')} ${factList('return-items', rest)}
+    ${rest.length > 0 && settled.length > 0 && html`<h3>${i18n.t('withdraw.settled')}</h3>`}
+    ${factList('return-items', settled)} ${items && paragraph(i18n.t('withdraw.awaited', { items }))}`
+}
+
+/** Returns whether the customer has a parcel to send: the return is open, or staff wait for settled units. */
+function needsParcel({ found }: OrderAccess, one: Withdrawal): boolean {
+  return one.resolvedAt === null || listAwaited(found.order, one).length > 0
+}
+
+/** Renders the form that takes back an open return. Opening its `<details>` element is the confirmation. */
+function cancelForm({ i18n, node }: AppContext, access: OrderAccess, one: Withdrawal): Content {
+  if (one.resolvedAt !== null || !node.supports({ level: 5 })) return ''
+  const fields = [hidden({ id: one.id }), paragraph(i18n.t('withdraw.cancelAsk'))]
+  return html`<details class="confirm no-print">
+    <summary role="button" class="secondary outline">${i18n.t('withdraw.cancel')}</summary>
+    ${buttonForm(orderPath(access, '/return/cancel'), i18n.t('withdraw.cancelDo'), 'secondary', fields)}
+  </details>`
 }
 
 /** Renders the returns on an order's page, and the button that asks for another. */
@@ -51,8 +80,9 @@ export function orderReturnsHtml(shop: AppContext, access: OrderAccess, all: rea
   return [
     all.map((one) =>
       one.return
-        ? html`<div class="withdrawal">
-            ${returnHtml(shop, access, one)} ${one.resolvedAt ? '' : button('withdraw.slip', one.id)}
+        ? html`<div class="withdrawal return">
+            ${returnHtml(shop, access, one)} ${needsParcel(access, one) && button('withdraw.slip', one.id)}
+            ${cancelForm(shop, access, one)}
           </div>`
         : '',
     ),
@@ -60,31 +90,78 @@ export function orderReturnsHtml(shop: AppContext, access: OrderAccess, all: rea
   ]
 }
 
+/** The remark in the shopper's list of orders for each order that has an open return. */
+export const openReturnRemarks = shopperOrderRemarks.fill({
+  async read(shop, orders) {
+    const shipped = orders.filter((order) => hasShipment(order)).map(({ id }) => id)
+    const open =
+      shipped.length > 0 ? await bestEffort(withdrawalsOf(shop).listOrdersWithOpenReturn(shipped)) : []
+    return new Map(open?.map((id) => [id, shop.i18n.t('withdraw.return.requested')]))
+  },
+})
+
 function toView({ i18n }: AppContext, access: OrderAccess, title: string, content: Content) {
   const back = textLink(orderPath(access), i18n.t('mail.viewOrder'))
   const body = html`${content} ${paragraph(back, 'no-print')}`
   return narrowView(title, body, 'narrow withdrawal')
 }
 
-function slipView(shop: AppContext, access: OrderAccess, one: Withdrawal) {
+function slipView(shop: AppContext, access: OrderAccess, one: Withdrawal, message: string | null = null) {
   const { i18n } = shop
   const { number } = one.order!
   const instructions = html`<p>${i18n.t('withdraw.sendTo')}</p>
     <address class="notice">${getReturnAddress(shop)}</address>
     <p>${orderBarcode(number)}</p>
     <button class="print" hidden>${i18n.t('order.print')}</button>`
-  const content = [returnHtml(shop, access, one), one.resolvedAt ? '' : instructions]
+  const content = [
+    alert(message),
+    returnHtml(shop, access, one),
+    needsParcel(access, one) ? instructions : '',
+  ]
   const view = toView(shop, access, i18n.t('withdraw.slipTitle', { number }), content)
   return { ...view, scripts: [coreAssets.printScript] }
+}
+
+/** Returns the items for which the customer has made any choice: a quantity, a reason or an exchange. */
+function readItems({ lines }: OrderRecord, typed: FormValues) {
+  return lines
+    .map((_, line) => ({
+      line,
+      quantity: Number(typed[`quantity-${line}`] ?? 0),
+      reason: typed[`reason-${line}`] || undefined,
+      exchangeFor: typed[`exchangeFor-${line}`] || undefined,
+    }))
+    .filter(({ quantity, reason, exchangeFor }) => quantity !== 0 || reason || exchangeFor)
+}
+
+/** Returns the error of each field that a chosen item lacks, or that asks for more than is `offered`. */
+function findErrors(
+  { i18n }: AppContext,
+  items: ReturnType<typeof readItems>,
+  offered: Awaited<ReturnType<typeof listOffered>>,
+): Errors {
+  const errors: Record<string, string> = {}
+  const offers = new Map(offered.map((offer) => [offer.line, offer]))
+  for (const { line, quantity, reason, exchangeFor } of items) {
+    const offer = offers.get(line)
+    if (offer === undefined) continue
+    if (!Number.isInteger(quantity) || quantity < 1 || quantity > offer.quantity)
+      errors[`quantity-${line}`] = i18n.t('withdraw.quantityWrong', { max: offer.quantity })
+    if (!returnReasons.some((known) => known === reason))
+      errors[`reason-${line}`] = i18n.t('withdraw.reasonMissing')
+    if (exchangeFor && !offer.exchangeFor.some((variant) => variant === exchangeFor))
+      errors[`exchangeFor-${line}`] = i18n.t('withdraw.variantGone')
+  }
+  return errors
 }
 
 async function formView(shop: AppContext, access: OrderAccess, typed: FormValues, message?: string) {
   const { i18n } = shop
   const { order } = access.found
   const { lines } = translateOrder(shop, order)
-  const state = { typed }
   const reasons = returnReasons.map((reason) => [reason, i18n.t(`withdraw.reason.${reason}`)] as const)
   const offered = await listOffered(shop, order, await listOfOrder(shop, order))
+  const state = { typed, errors: findErrors(shop, readItems(order, typed), offered) }
   await shop.node.catalog.preloadInSlices(
     offered.flatMap(({ exchangeFor }) => exchangeFor.map((variant) => ({ variant }))),
   )
@@ -133,15 +210,7 @@ async function submit(visit: Visit, access: OrderAccess) {
   const { shop, context } = visit
   const { order } = access.found
   const typed = await readForm(context)
-  const items = order.lines
-    .map((_, line) => ({
-      line,
-      quantity: Number(typed[`quantity-${line}`] ?? 0),
-      reason: typed[`reason-${line}`],
-      exchangeFor: typed[`exchangeFor-${line}`] || undefined,
-    }))
-    .filter(({ quantity }) => quantity !== 0)
-  const { data } = returnBody.safeParse({ items })
+  const { data } = returnBody.safeParse({ items: readItems(order, typed) })
   if (!data) return { ...(await formView(shop, access, typed, shop.i18n.t('withdraw.choose'))), status: 400 }
   try {
     const slip = await submitReturn(visit, order, data, check(keyField, typed['key'], 'form'))
@@ -152,8 +221,22 @@ async function submit(visit: Visit, access: OrderAccess) {
   }
 }
 
-/** The form of a return. With `?slip=ID`, the page is that return's slip. */
+async function cancel({ shop, context }: Visit, access: OrderAccess) {
+  const id = check(withdrawalIdSchema, (await readForm(context))['id'], 'form')
+  const withdrawals = withdrawalsOf(shop)
+  try {
+    await withdrawals.cancelReturn(id, access.found.order.id)
+    return seeOther(shop, orderPath(access))
+  } catch (error) {
+    rethrowUnless(error, 'conflict')
+    const view = slipView(shop, access, await withdrawals.get(id), shop.i18n.t('withdraw.cancelLate'))
+    return withProblemStatus(view, error)
+  }
+}
+
+/** The form of a return, and the route that cancels one. With `?slip=ID`, the page is that return's slip. */
 export const returnPages = [
   visitors.get('/orders/:id/return', { cost: costs.remote, hasLinkToken: true }, forCustomer(show)),
   visitors.post('/orders/:id/return', costs.accountChange, forCustomer(submit)),
+  visitors.post('/orders/:id/return/cancel', costs.accountChange, forCustomer(cancel)),
 ]

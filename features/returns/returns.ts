@@ -4,13 +4,14 @@ import { hash } from 'node:crypto'
 import type { z } from 'zod'
 import type { AppContext, AppRequest } from '#http/core/context.ts'
 import { inLanguage } from '#http/core/languages.ts'
+import type { MessageKey } from '#http/core/ui/i18n/messages.ts'
 import { translateItemTitle } from '#http/shop/catalog/titles.ts'
 import { translateOrder } from '#http/shop/orders/language.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { invalidField } from '#util/field-errors.ts'
 import type { VariantId } from '#util/ids.ts'
 import { truncate } from '#util/unicode.ts'
-import { countOffered, listUnsettled } from './node/returns.ts'
+import { countOffered } from './node/returns.ts'
 import { linkedMax, statementLengthsMax, type RequestedItem, type Withdrawal } from './node/withdrawal.ts'
 import { returnsSetting, type returnBody } from './schemas.ts'
 import { withdrawalsOf } from './service.ts'
@@ -63,11 +64,6 @@ export function listOffered(shop: AppContext, order: OrderRecord, withdrawals: r
   }))
 }
 
-/** Returns the items to list under a return's state. Under “declined”, those are only the unsettled ones. */
-export function listShown({ return: request }: Withdrawal): RequestedItem[] {
-  return request!.isDeclined ? listUnsettled(request!.items) : request!.items
-}
-
 /** Returns the text of a choice: a refund, or an exchange for `variant`. */
 export function describeWish(shop: AppContext, variant?: VariantId, { i18n } = shop): string {
   if (variant === undefined) return i18n.t('withdraw.wantRefund')
@@ -77,19 +73,19 @@ export function describeWish(shop: AppContext, variant?: VariantId, { i18n } = s
 
 /**
  * Returns a label and a value for each item, such as "1 × Sock" and "Too small · Refund". `texts` has the
- * language of Souk's own texts, if that is not the language of `shop`.
+ * language of Souk's own texts, if that is not the language of `shop`. An item's `result` replaces its wish.
  */
 export function describeItems(
   shop: AppContext,
   order: OrderRecord,
-  items: readonly RequestedItem[],
+  items: readonly (RequestedItem & { result?: MessageKey })[],
   texts = shop,
 ): [string, string][] {
   const { lines } = shop.inOwnLanguage ? translateOrder(shop, order) : order
   shop.node.catalog.lines.preload(items.flatMap(({ exchangeFor: variant }) => (variant ? { variant } : [])))
-  return items.map(({ line, quantity, reason, exchangeFor }) => [
+  return items.map(({ line, quantity, reason, exchangeFor, result }) => [
     `${quantity} × ${lines[line]?.title}`,
-    `${texts.i18n.t(`withdraw.reason.${reason}`)} · ${describeWish(shop, exchangeFor, texts)}`,
+    `${texts.i18n.t(`withdraw.reason.${reason}`)} · ${result ? texts.i18n.t(result) : describeWish(shop, exchangeFor, texts)}`,
   ])
 }
 

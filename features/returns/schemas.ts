@@ -11,6 +11,7 @@ import { responseObject } from '#http/core/routes/response-schemas.ts'
 import type { Setting, ShopEvent } from '#node/api.ts'
 import { orderLinesMax } from '#node/shop/carts/cart.ts'
 import type { returnsModule } from './node/module.ts'
+import { findOutcome } from './node/returns.ts'
 import {
   requestedItemSchema,
   returnItemSchema,
@@ -80,6 +81,10 @@ export const declineBody = requestObject('ReturnDecline', {
 export const returnResponse = responseObject('Return', {
   id: z.string(),
   state: z.enum(['requested', 'completed', 'declined']),
+  outcome: z
+    .enum(['settled', 'declined', 'closed', 'cancelled'])
+    .optional()
+    .describe('How it has ended. Only `settled` means that all its units were refunded or exchanged'),
   message: z.string().optional().describe('Why staff have declined it'),
   items: z.array(
     z.object({
@@ -89,8 +94,8 @@ export const returnResponse = responseObject('Return', {
   ),
 })
 
-/** Returns how a return stands. */
-export function getReturnState({ resolvedAt, return: request }: Withdrawal) {
+/** Returns a return's `state` in the API, in which a closed or canceled return is `completed` too. */
+function getReturnState({ resolvedAt, return: request }: Withdrawal) {
   if (resolvedAt === null) return 'requested'
   return request?.isDeclined ? 'declined' : 'completed'
 }
@@ -105,6 +110,7 @@ export function serializeReturn(withdrawal: Withdrawal): z.input<typeof returnRe
     items && {
       id: withdrawal.id,
       state: getReturnState(withdrawal),
+      outcome: findOutcome(withdrawal) ?? undefined,
       message: withdrawal.statement?.reply,
       items,
     }
@@ -183,8 +189,8 @@ export const withdrawalPatchBody = requestObject('WithdrawalPatch', {
  * Returns the withdrawal id in the path.
  * @throws `not-found` if it is malformed
  */
-export function pathWithdrawal(context: Context): string {
-  return pathId(context, 'id', (raw) => withdrawalIdSchema.parse(raw), 'withdrawal')
+export function pathWithdrawal(context: Context, parameter = 'id'): string {
+  return pathId(context, parameter, (raw) => withdrawalIdSchema.parse(raw), 'withdrawal')
 }
 
 /** The `data` of the `withdrawal.*` events. */

@@ -9,7 +9,14 @@ import { requireOrder } from '#http/shop/orders/actions.ts'
 import { pathOrder } from '#http/shop/orders/schemas.ts'
 import { submitWithdrawal } from './actions.ts'
 import { getReturnAddress, listOffered, listOfOrder, submitReturn } from './returns.ts'
-import { receiptResponse, returnBody, returnResponse, serializeReturn, statementBody } from './schemas.ts'
+import {
+  pathWithdrawal,
+  receiptResponse,
+  returnBody,
+  returnResponse,
+  serializeReturn,
+  statementBody,
+} from './schemas.ts'
 import { withdrawalsOf } from './service.ts'
 
 /** The store endpoints of the withdrawal function and of returns. */
@@ -55,6 +62,18 @@ export const withdrawalRoutes = [
     handler: async ({ shop, context, user, body }) => {
       const { order } = await requireOrder(shop, user, pathOrder(context))
       const id = await submitReturn({ shop, context }, order, body, idempotencyKey(context) ?? randomUUID())
+      return serializeReturn(await withdrawalsOf(shop).get(id))!
+    },
+  }),
+  shopper.post('/api/orders/{id}/returns/{returnId}/cancel', {
+    summary: 'Take back an open return request. Idempotent',
+    cost: costs.accountChange,
+    response: returnResponse,
+    problems: ['not-found', 'conflict', ...writeProblems],
+    handler: async ({ shop, context, user }) => {
+      const { order } = await requireOrder(shop, user, pathOrder(context))
+      const id = pathWithdrawal(context, 'returnId')
+      await withdrawalsOf(shop).cancelReturn(id, order.id)
       return serializeReturn(await withdrawalsOf(shop).get(id))!
     },
   }),

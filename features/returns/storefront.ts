@@ -198,25 +198,28 @@ async function prefill({ shop, context, shopper }: Visit): Promise<FormValues> {
   return { order: number ?? '', name, email }
 }
 
-/**
- * Renders the withdrawal section of a shopper's order page: its returns, when the shop received the latest
- * other withdrawal, and the link to the withdrawal form.
- */
-export async function orderWithdrawalHtml(shop: AppContext, access: ShopperOrder): Promise<Content> {
-  const { i18n, node } = shop
+/** Renders an order's returns for the top of its page, and when the shop received the latest other withdrawal. */
+export async function orderWithdrawalsHtml(shop: AppContext, access: ShopperOrder): Promise<Content> {
+  const { i18n } = shop
   const { order } = access.found
-  const { number, status } = order
-  if (number === null) return ''
-  const all = access.wantsConfirmation ? null : await bestEffort(listOfOrder(shop, order, true))
+  if (order.number === null || access.wantsConfirmation) return ''
+  const all = await bestEffort(listOfOrder(shop, order, true))
   const latest = all?.find((one) => !one.return)
-  const received = latest && i18n.t('withdraw.ofOrder', { time: i18n.time(latest.receivedAt) })
-  const isOffered = node.content.offersWithdrawal() && status !== 'cancelled' && status !== 'refunded'
-  const href = withdrawPath + toQueryString({ order: number })
   return [
+    latest ? quietNotice(i18n.t('withdraw.ofOrder', { time: i18n.time(latest.receivedAt) })) : '',
     all ? orderReturnsHtml(shop, access, all) : '',
-    received === undefined ? '' : quietNotice(received),
-    isOffered ? paragraph(textLink(href, i18n.t('withdraw.link')), 'no-print') : '',
   ]
+}
+
+/** Renders the link from an order's page to the withdrawal form, if the shop offers it. */
+export function orderWithdrawalLink({ i18n, node }: AppContext, { found }: ShopperOrder): Content {
+  const { number, status } = found.order
+  if (number === null || !node.content.offersWithdrawal() || status === 'cancelled' || status === 'refunded')
+    return ''
+  return paragraph(
+    textLink(withdrawPath + toQueryString({ order: number }), i18n.t('withdraw.link')),
+    'no-print',
+  )
 }
 
 /**

@@ -33,7 +33,7 @@ describe('a return', needs(chromium), () => {
     })
   })
 
-  test('is asked for once with a double click and a second tab, and staff only confirm it', async () => {
+  test('is canceled, asked for once more with a double click and a second tab, and staff only confirm it', async () => {
     const { app } = shop
     const { token } = await guest(app)
     for (const sku of ['SOCK-M', 'MUG'])
@@ -46,6 +46,19 @@ describe('a return', needs(chromium), () => {
 
     const { page } = await shop.visit({ viewport: { width: 390, height: 800 } })
     await page.goto(link)
+    await page.getByText('Return or exchange items').click()
+    const mug = page.getByRole('group', { name: 'Mug' })
+    await mug.getByLabel('Reason').selectOption('Not as expected')
+    await page.getByRole('button', { name: 'Request return' }).click()
+    await mug.getByText('Enter how many you send back').waitFor()
+    await check(page, 'marked')
+    await mug.getByLabel('Quantity').fill('1')
+    await page.getByRole('button', { name: 'Request return' }).click()
+    await page.getByText('View your order').click()
+    await page.getByText('Cancel return request').click()
+    await check(page, 'canceling')
+    await page.getByRole('button', { name: 'Yes, cancel the request' }).click()
+    await page.getByText('Return request canceled').waitFor()
     await page.getByText('Return or exchange items').click()
     await page.waitForURL(/\/return/)
     const tab = await page.context().newPage()
@@ -82,7 +95,11 @@ describe('a return', needs(chromium), () => {
     await admin.getByRole('button', { name: 'Confirm exchange' }).click()
     await admin.getByRole('heading', { name: 'S-000002' }).waitFor()
     await admin.goto(`/admin/orders/${id}`)
+    await admin.getByText('Close without refund or exchange').click()
     await check(admin, 'admin-order')
+    await page.reload()
+    await page.getByText('Already processed').waitFor()
+    await check(page, 'partly-settled')
     await admin.goto('/admin/withdrawals')
     await admin.getByRole('link', { name: contact.name }).click()
     await admin.getByText('Review refund').waitFor()

@@ -120,7 +120,7 @@ export const receiveWithdrawal = command('withdrawal.receive', {
 })
 
 /**
- * Returns a resolved return as it was before staff declined it. Returns null if it can't be reopened: all its
+ * Returns a resolved return as it was before it ended. Returns null if it can't be reopened: all its
  * units are settled, or the others have since been credited or requested in another return.
  */
 function reopenReturn({ withdrawals, orders }: WithdrawalRows, resolved: Withdrawal): Withdrawal | null {
@@ -160,6 +160,8 @@ export const updateWithdrawal = command('withdrawal.update', {
     }
     if (isToggled) after = { ...after, resolvedAt: isResolved ? formatInstant(atMs) : null }
     if (after !== before) rows.withdrawals.update(after)
+    if (isReturn && isToggled && isResolved && rows.supports({ level: 5 }))
+      rows.withdrawals.publishClosing(id)
     // Update the hold on both the old and the new order.
     //
     // Both orders then change at the same log index. Other nodes fetch changed orders in pages by log index,

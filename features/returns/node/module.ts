@@ -4,11 +4,11 @@ import { ordersModule } from '#node/shop/orders/module.ts'
 import { receiveWithdrawal, updateWithdrawal } from './commands.ts'
 import { eraseWithdrawals, personalData } from './erasure.ts'
 import { renumber } from './renumbering.ts'
-import { declineReturn, requestReturn, settleReturns } from './return-commands.ts'
+import { cancelReturn, declineReturn, requestReturn, settleReturns } from './return-commands.ts'
 import { countRequested } from './returns.ts'
 import { withdrawalSchema, withdrawalEventTypes } from './withdrawal.ts'
 import { WithdrawalTable } from './withdrawals-table.ts'
-import { createWithdrawalService } from './withdrawals.ts'
+import { WithdrawalService } from './withdrawals.ts'
 
 /** Customers' returns, and consumers' withdrawals from contracts (Directive 2011/83/EU, article 11a). */
 export const returnsModule = defineModule({
@@ -60,7 +60,14 @@ export const returnsModule = defineModule({
     withdrawals.touchOrder = (order) => orders.touch(order)
     return { withdrawals }
   },
-  commands: [receiveWithdrawal, updateWithdrawal, eraseWithdrawals, requestReturn, declineReturn],
+  commands: [
+    receiveWithdrawal,
+    updateWithdrawal,
+    eraseWithdrawals,
+    requestReturn,
+    declineReturn,
+    cancelReturn,
+  ],
   events: {
     types: withdrawalEventTypes,
     payload: {
@@ -72,5 +79,5 @@ export const returnsModule = defineModule({
   eraseUser: ({ withdrawals }, user) => withdrawals.eraseOfAccount(user),
   personalData,
   renumber,
-  create: (core, { orders }) => ({ withdrawals: createWithdrawalService(core, orders) }),
+  create: (core, { orders }) => ({ withdrawals: new WithdrawalService(core, orders) }),
 })

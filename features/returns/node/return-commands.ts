@@ -89,6 +89,27 @@ export const declineReturn = command('withdrawal.decline', {
 })
 
 /**
+ * Takes back the request for the unsettled units of an open return, for the customer of `order`. Repeating the
+ * command changes nothing.
+ */
+export const cancelReturn = command('withdrawal.cancel-return', {
+  level: 5,
+  body: z.object({ id: withdrawalIdSchema, order: orderIdSchema }),
+  apply({ withdrawals }: WithdrawalRows, { id, order }, { atMs }) {
+    const found = withdrawals.get(id)
+    if (!found?.return || found.order?.id !== order) return failed('not-found', 'there is no such withdrawal')
+    if (found.return.isCancelled) return succeeded(null)
+    if (found.resolvedAt !== null) return failed('conflict', 'only an open return can be canceled')
+    withdrawals.update({
+      ...found,
+      return: { ...found.return, isCancelled: true },
+      resolvedAt: formatInstant(atMs),
+    })
+    return succeeded(null)
+  },
+})
+
+/**
  * Settles an order's returns with the units that its latest history entry has credited, and takes back the
  * units of voided credits. A return is resolved while all its units are settled. If several returns name a
  * line, those that have asked for what staff did come first, and then the oldest.

@@ -39,6 +39,17 @@ export function listUnsettled(items: readonly ReturnItem[] = []): ReturnItem[] {
     .filter(({ quantity }) => quantity > 0)
 }
 
+/**
+ * Returns how a return has ended, or null while it is open. It is `settled` only if all its units were refunded,
+ * credited or exchanged. Otherwise staff have `declined` or `closed` it, or its customer has `cancelled` it.
+ */
+export function findOutcome({ resolvedAt, return: request }: Withdrawal) {
+  if (resolvedAt === null || request === undefined) return null
+  if (request.isDeclined) return 'declined'
+  if (request.isCancelled) return 'cancelled'
+  return listUnsettled(request.items).length === 0 ? 'settled' : 'closed'
+}
+
 /** Returns how many shipped units of each line were neither refunded nor exchanged. */
 function countKept(order: OrderRecord): number[] {
   return countReturnable(order).map((units) => (isSale(order.status) ? units : 0))

@@ -90,7 +90,14 @@ export const withdrawalSchema = z.object({
   /** When staff marked it as resolved, or null while it is open. */
   resolvedAt: text().nullable(),
   /** Set if the withdrawal is a return: it names units of its order. */
-  return: z.object({ items: z.array(returnItemSchema), isDeclined: z.literal(true).optional() }).optional(),
+  return: z
+    .object({
+      items: z.array(returnItemSchema),
+      isDeclined: z.literal(true).optional(),
+      /** Set if the customer has taken back the request for the unsettled units. */
+      isCancelled: z.literal(true).optional(),
+    })
+    .optional(),
 })
 /** A consumer's withdrawal from a contract (Directive 2011/83/EU, article 11a). */
 export type Withdrawal = z.infer<typeof withdrawalSchema>
@@ -123,4 +130,5 @@ export const withdrawalEventTypes = [
   'withdrawal.received',
   'withdrawal.updated',
   'withdrawal.declined',
+  'withdrawal.closed',
 ] as const

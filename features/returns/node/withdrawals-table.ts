@@ -116,6 +116,18 @@ export class WithdrawalTable extends PublishingTable<typeof withdrawalEventTypes
     return this.connection.exists(sql, order)
   }
 
+  /** Publishes that staff have closed a return with unsettled units. It needs feature level 5. */
+  publishClosing(id: string): void {
+    this.appendEvent('withdrawal.closed', id)
+  }
+
+  /** Returns those of some orders that have an open return. */
+  listOrdersWithOpenReturn(orders: readonly OrderId[]): OrderId[] {
+    const sql = `SELECT 1 FROM withdrawals INDEXED BY withdrawals_by_order
+      WHERE "order" = ? AND request IS NOT NULL AND resolved_at_ms IS NULL`
+    return orders.filter((order) => this.connection.exists(sql, order))
+  }
+
   /** Returns all withdrawals of an order, newest first. */
   listOfOrder(order: OrderId): Withdrawal[] {
     return this.page({ order, limit: linkedMax }).items

@@ -4,10 +4,11 @@ import { query } from '#node/core/module.ts'
 import type { OrderService } from '#node/shop/orders/orders.ts'
 import { toComparableEmail } from '#util/email.ts'
 import { requireFound } from '#util/errors.ts'
-import { createPageSchema } from '#util/id-schemas.ts'
+import { createPageSchema, orderIdSchema } from '#util/id-schemas.ts'
+import type { OrderId } from '#util/ids.ts'
 import { receiveWithdrawal, updateWithdrawal } from './commands.ts'
 import { withdrawalsOfPerson } from './erasure.ts'
-import { declineReturn, requestReturn } from './return-commands.ts'
+import { cancelReturn, declineReturn, requestReturn } from './return-commands.ts'
 import {
   openCountMax,
   withdrawalIdSchema,
@@ -31,6 +32,11 @@ const pageQuery = query('withdrawals', {
   response: createPageSchema(withdrawalSchema),
 })
 const openCountQuery = query('open-withdrawals', { level: 1, request: z.object({}), response: z.int() })
+const openReturnsQuery = query('orders-with-open-returns', {
+  level: 5,
+  request: z.object({ orders: z.array(orderIdSchema).max(withdrawalsPerPageMax) }),
+  response: z.array(orderIdSchema),
+})
 
 /**
  * Submissions with the same `id` are recorded only once. If the statement matches no order, deleting the
@@ -44,75 +50,101 @@ type Submission = Omit<z.output<typeof receiveWithdrawal.body>, 'emailKey' | 'or
 type Change = Omit<z.output<typeof updateWithdrawal.body>, 'id'>
 
 /** Records withdrawals in the log, and reads them from the voters. */
-export function createWithdrawalService({ log, shop }: Core<WithdrawalRows>, orders: OrderService) {
-  log.handleQuery(getQuery, ({ id }) => shop.withdrawals.get(id))
-  log.handleQuery(pageQuery, (request) => shop.withdrawals.page(request.query))
-  log.handleQuery(openCountQuery, () => shop.withdrawals.countOpen(openCountMax))
-  log.handleQuery(withdrawalsOfPerson, ({ emailKey, afterId }) =>
-    shop.withdrawals.listIdsByEmail(emailKey, afterId, withdrawalsPerPageMax),
-  )
-  return {
-    /**
-     * Records a withdrawal, and returns when it was first received. The result does not reveal whether the
-     * statement matched an order.
-     * @throws `no-primary`, `outcome-unknown`
-     */
-    async receive({ orderNumber, ...submission }: Submission): Promise<string> {
-      const emailKey = toComparableEmail(submission.statement.email)
-      const named = await orders.findByNumber(orderNumber)
-      const order =
-        named !== undefined && toComparableEmail(named.contact?.email ?? '') === emailKey ? named.id : null
-      const body = { ...submission, emailKey, order }
-      return (await log.submit(receiveWithdrawal, body)).receivedAt
-    },
+export class WithdrawalService {
+  readonly #log: Core<WithdrawalRows>['log']
+  readonly #orders: OrderService
 
-    /**
-     * Records a return. Idempotent.
-     * @throws `conflict` for units that can't be returned, `no-primary`, `outcome-unknown`
-     */
-    async requestReturn(body: Omit<z.output<typeof requestReturn.body>, 'emailKey'>): Promise<void> {
-      await log.submit(requestReturn, {
-        ...body,
-        emailKey: toComparableEmail(body.statement.email),
-      })
-    },
+  constructor({ log, shop }: Core<WithdrawalRows>, orders: OrderService) {
+    this.#log = log
+    this.#orders = orders
+    log.handleQuery(getQuery, ({ id }) => shop.withdrawals.get(id))
+    log.handleQuery(pageQuery, (request) => shop.withdrawals.page(request.query))
+    log.handleQuery(openCountQuery, () => shop.withdrawals.countOpen(openCountMax))
+    log.handleQuery(withdrawalsOfPerson, ({ emailKey, afterId }) =>
+      shop.withdrawals.listIdsByEmail(emailKey, afterId, withdrawalsPerPageMax),
+    )
+    log.handleQuery(openReturnsQuery, (request) => shop.withdrawals.listOrdersWithOpenReturn(request.orders))
+  }
 
-    /**
-     * Declines a return, with a message to its customer. Idempotent.
-     * @throws `not-found`, `conflict`, `no-primary`, `outcome-unknown`
-     */
-    async decline(id: string, reply: string): Promise<void> {
-      await log.submit(declineReturn, { id, reply })
-    },
+  /**
+   * Records a withdrawal, and returns when it was first received. The result does not reveal whether the
+   * statement matched an order.
+   * @throws `no-primary`, `outcome-unknown`
+   */
+  async receive({ orderNumber, ...submission }: Submission): Promise<string> {
+    const emailKey = toComparableEmail(submission.statement.email)
+    const named = await this.#orders.findByNumber(orderNumber)
+    const order =
+      named !== undefined && toComparableEmail(named.contact?.email ?? '') === emailKey ? named.id : null
+    const body = { ...submission, emailKey, order }
+    return (await this.#log.submit(receiveWithdrawal, body)).receivedAt
+  }
 
-    /**
-     * Resolves or reopens a withdrawal, or assigns its order. Idempotent.
-     * @throws `not-found`, `no-primary`, `outcome-unknown`
-     */
-    async update(id: string, change: Change): Promise<void> {
-      await log.submit(updateWithdrawal, { id, ...change })
-    },
+  /**
+   * Records a return. Idempotent.
+   * @throws `conflict` for units that can't be returned, `no-primary`, `outcome-unknown`
+   */
+  async requestReturn(body: Omit<z.output<typeof requestReturn.body>, 'emailKey'>): Promise<void> {
+    await this.#log.submit(requestReturn, {
+      ...body,
+      emailKey: toComparableEmail(body.statement.email),
+    })
+  }
 
-    /**
-     * Returns a withdrawal.
-     * @throws `not-found`, `no-primary`
-     */
-    async get(id: string): Promise<Withdrawal> {
-      return requireFound(await log.query(getQuery, { id }), 'there is no such withdrawal')
-    },
+  /**
+   * Declines a return, with a message to its customer. Idempotent.
+   * @throws `not-found`, `conflict`, `no-primary`, `outcome-unknown`
+   */
+  async decline(id: string, reply: string): Promise<void> {
+    await this.#log.submit(declineReturn, { id, reply })
+  }
 
-    /**
-     * Returns a page of withdrawals. With `stale`, the read needs no quorum, and may miss the newest
-     * withdrawals.
-     * @throws `no-primary`, or `invalid-request` for an unknown cursor
-     */
-    list: (wanted: WithdrawalQuery, { stale = false } = {}): Promise<WithdrawalPage> =>
-      log.query(pageQuery, { query: wanted }, { isLinearizable: !stale }),
+  /**
+   * Cancels a return for the customer of `order`. Idempotent.
+   * @throws `not-found`, `conflict`, `no-primary`, `outcome-unknown`
+   */
+  async cancelReturn(id: string, order: OrderId): Promise<void> {
+    await this.#log.submit(cancelReturn, { id, order })
+  }
 
-    /**
-     * Returns the number of open withdrawals, at most `openCountMax`.
-     * @throws `no-primary`
-     */
-    countOpen: (): Promise<number> => log.query(openCountQuery, {}),
+  /**
+   * Resolves or reopens a withdrawal, or assigns its order. Idempotent.
+   * @throws `not-found`, `no-primary`, `outcome-unknown`
+   */
+  async update(id: string, change: Change): Promise<void> {
+    await this.#log.submit(updateWithdrawal, { id, ...change })
+  }
+
+  /**
+   * Returns a withdrawal.
+   * @throws `not-found`, `no-primary`
+   */
+  async get(id: string): Promise<Withdrawal> {
+    return requireFound(await this.#log.query(getQuery, { id }), 'there is no such withdrawal')
+  }
+
+  /**
+   * Returns a page of withdrawals. With `stale`, the read needs no quorum, and may miss the newest
+   * withdrawals.
+   * @throws `no-primary`, or `invalid-request` for an unknown cursor
+   */
+  list(wanted: WithdrawalQuery, { stale = false } = {}): Promise<WithdrawalPage> {
+    return this.#log.query(pageQuery, { query: wanted }, { isLinearizable: !stale })
+  }
+
+  /**
+   * Returns those of some orders that have an open return. The read needs no quorum, and may be out of date.
+   * @throws `no-primary`, or `conflict` below feature level 5
+   */
+  listOrdersWithOpenReturn(orders: OrderId[]): Promise<OrderId[]> {
+    return this.#log.query(openReturnsQuery, { orders }, { isLinearizable: false })
+  }
+
+  /**
+   * Returns the number of open withdrawals, at most `openCountMax`.
+   * @throws `no-primary`
+   */
+  countOpen(): Promise<number> {
+    return this.#log.query(openCountQuery, {})
   }
 }

@@ -11,7 +11,7 @@ import type { View } from '#http/core/ui/layouts/layout.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderReadResult } from '#node/shop/orders/requests.ts'
 import type { PaymentRecord } from '#node/shop/payments/payment.ts'
-import type { UserId } from '#util/ids.ts'
+import type { OrderId, UserId } from '#util/ids.ts'
 import type { OrderAccess } from './storefront/access.ts'
 import type { Challenge } from './storefront/challenge.ts'
 
@@ -83,6 +83,10 @@ export const shopperOrderDocuments = defineVisitorSlot<ShopperOrder>()
 export const shopperOrderNotices = defineVisitorSlot<ShopperOrder>()
 /** A slot on the shopper's order page, below the order's history. */
 export const shopperOrderBlocks = defineVisitorSlot<ShopperOrder>()
+/** A slot for remarks below the statuses in the shopper's list of orders. `read` gets the orders of one page. */
+export const shopperOrderRemarks = defineSlot<{
+  readonly read: (shop: AppContext, orders: readonly OrderRecord[]) => Promise<ReadonlyMap<OrderId, string>>
+}>()
 /** A slot at the end of an account's list of orders. */
 export const accountOrdersBlocks = defineVisitorSlot<UserId>()
 

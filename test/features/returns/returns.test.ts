@@ -15,61 +15,21 @@ import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
 import { contact, mailingShop, readMails } from '#test/http/shop/mail/mailbox.ts'
 import { hire } from '#test/http/staff.ts'
 import { dayMs } from '#util/durations.ts'
-import type { OrderId, Sku } from '#util/ids.ts'
+import type { OrderId } from '#util/ids.ts'
+import {
+  address,
+  asCustomer,
+  buy,
+  exchange,
+  offerReturns,
+  one,
+  refund,
+  start,
+  units,
+  variantOf,
+} from './return-shop.ts'
 
 const { callAdmin, toWords } = cards
-const address = 'Loom <Returns>\n5 River Street'
-const one = { line: 0, quantity: 1, reason: 'too-small' }
-const units = [{ line: 0, quantity: 1 }]
-
-const offerReturns = (app: TestNode) => app.node.settings.write(returnsSetting, { days: 30, address }, 0)
-const variantOf = (app: TestNode, sku: string) => app.node.catalog.variantsBySku(sku as Sku, 1)[0]!.id
-
-/** Returns what a customer with this session can do with an order. */
-function asCustomer(app: TestNode, id: OrderId, token: string) {
-  const path = `/api/orders/${id}/returns`
-  const read = async () => (await fetchFrom(app, path, { token })).json
-  return {
-    id,
-    token,
-    read,
-    ask: (items: object[], key: string = randomUUID(), at = app) =>
-      fetchFrom(at, path, { token, json: { items }, headers: { 'idempotency-key': key } }),
-    /** Returns the states of the order's returns, oldest first. */
-    states: async () => (await read())['items']!.map((item) => item['state']).reverse(),
-  }
-}
-
-/** Orders and pays two shirts in size S, and ships `shipped` of them with any gift. */
-async function buy(
-  app: TestNode,
-  { shipped = 2, query = '', ...more }: Record<string, string | number> = {},
-) {
-  const { token } = await guest(app)
-  await fetchFrom(app, '/api/cart/items', { token, json: { sku: 'SHIRT-S', quantity: 2 } })
-  const request = { token, headers: { 'idempotency-key': 'k' }, json: { hash: '*', contact, ...more } }
-  const placed = await fetchFrom(app, `/api/orders${query}`, request)
-  expect(placed.status, placed.text).toBe(201)
-  const id = String(placed.json['id']) as OrderId
-  await app.node.orders.change(id, { to: 'paid', reference: 'paid' })
-  if (shipped !== 0)
-    await app.node.orders.change(id, { to: 'shipped', ...(shipped === 1 && { lines: units }) })
-  return asCustomer(app, id, token)
-}
-
-async function start(options: Record<string, string | number> = {}) {
-  const app = await mailingShop()
-  await offerReturns(app)
-  return { app, ...(await buy(app, options)) }
-}
-
-const refund = (app: TestNode, id: OrderId, reference = 'refund') =>
-  app.node.orders.change(id, { to: 'refunded', reference, lines: units })
-
-function exchange(app: TestNode, order: OrderId, sku: string) {
-  const draft = { lines: [{ variant: variantOf(app, sku), quantity: 1 }], exchange: { order, lines: units } }
-  return app.node.staffOrders.create(draft, randomUUID(), 'Zoë')
-}
 
 /** Opens the filled-in form to which a return's page links. Returns the function that confirms it. */
 async function review(app: TestNode, withdrawal: unknown, page: 'refund' | 'exchange') {
@@ -386,7 +346,7 @@ describe('staff', () => {
     expect(toWords(page)).toContain('Return declined One was &lt;worn&gt; 1 × Linen Shirt')
     await callAdmin(app, `withdrawals/${withdrawal}`, { status: 'open' }, 'PATCH')
     expect(toWords(await fetchFrom(app, `/orders/${id}`, { token }))).toContain(
-      'Return requested 2 × Linen Shirt',
+      'Return requested 1 × Linen Shirt – S Too small · Refund Already processed 1 × Linen Shirt – S Too small · Refunded',
     )
   })
 

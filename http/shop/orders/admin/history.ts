@@ -97,13 +97,13 @@ function describeEvent(order: OrderRecord, shown: HistoryEvent): string {
 }
 
 /** The fields that describe an event's goods. Most kinds of events have none of these fields. */
-type Goods = Pick<HistoryEntry, 'credit' | 'restock' | 'isReturn' | 'returned'>
+type Goods = Pick<HistoryEntry, 'credit' | 'restock' | 'isReturn' | 'awaited' | 'returned'>
 
 function describeGoods(
   { i18n }: AppContext,
   order: OrderRecord,
   lines: OrderRecord['lines'],
-  { kind, index, credit, restock, isReturn, returned = [] }: HistoryEvent & Goods,
+  { kind, index, credit, restock, isReturn, awaited, returned = [] }: HistoryEvent & Goods,
 ): string {
   const gifts = credit || kind === 'refunded' ? listUnsentGifts(order, index) : []
   const unsent = gifts.map(({ line }) =>
@@ -127,7 +127,7 @@ function describeGoods(
     typeof credit?.shipping === 'number' && t('shipping ({amount})', { amount: money(credit.shipping) }),
     credit?.fee !== undefined && t('less a fee of {amount}', { amount: money(credit.fee) }),
     unassigned < 0 && t('{amount} of it credited earlier', { amount: money(-unassigned) }),
-    isReturn && t('returned from a shipment'),
+    awaited ? t('to be sent back') : isReturn && t('returned from a shipment'),
     restock !== undefined && (restock ? t('restocked') : t('not restocked')),
     ...unsent,
   ]

@@ -60,7 +60,7 @@ import {
   isDelayed,
 } from '#node/shop/orders/shipments/fulfillment.ts'
 import { listUnsentGifts, omitGifts } from '#node/shop/orders/shipments/gifts.ts'
-import { hasShipment, listShipments } from '#node/shop/orders/shipments/shipments.ts'
+import { hasShipment, listShipments, sumByLine, toLineUnits } from '#node/shop/orders/shipments/shipments.ts'
 import { shortageText, unpaidLimitText } from './explanations.ts'
 import { shipmentsHtml } from './shipments.ts'
 
@@ -345,11 +345,16 @@ function listGone(i18n: I18n, order: OrderRecord, event: HistoryEvent): string[]
   const before = getOrderAtRevision(order, index)
   const key = isOpenStatus(before.status) && !('isReturn' in event) ? 'order.removed' : 'order.returned'
   const gifts = listUnsentGifts(order, index)
-  const describe = (units: typeof gifts, text: typeof key): string[] =>
+  const describe = (units: typeof gifts, text: typeof key | 'order.toReturn'): string[] =>
     pickLines(before, units).map(
       ({ title, quantity }) => `${title} · ${i18n.t(text, { quantity: String(quantity) })}`,
     )
-  return [...describe(omitGifts(event.credit?.lines ?? [], gifts), key), ...describe(gifts, 'order.removed')]
+  // The customer still had the awaited units. A later event says whether they have arrived.
+  const { awaited = [] } = event
+  const toCome = sumByLine(before, awaited)
+  const named = sumByLine(before, omitGifts(event.credit?.lines ?? [], gifts))
+  const gone = toLineUnits(named.map((units, line) => units - toCome[line]!))
+  return [...describe(awaited, 'order.toReturn'), ...describe(gone, key), ...describe(gifts, 'order.removed')]
 }
 
 /** Renders items or documents, each with a second line and its amount. */

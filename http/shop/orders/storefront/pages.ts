@@ -44,6 +44,7 @@ import {
   shopperOrderViews,
   accountOrdersBlocks,
   shopperOrderNotices,
+  shopperOrderRemarks,
 } from '#http/shop/orders/slots.ts'
 import { toFact } from '#http/shop/quotes/totals.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
@@ -339,14 +340,19 @@ export const addressOfOrder = addressDefaults.fill({
 
 /**
  * Renders the remarks below an order's status in the shopper's order list, such as the payment deadline and
- * the shipping method.
+ * the shipping method. `others` are the remarks of other features.
  */
-function statusRemark(shop: AppContext, order: OrderRecord): Html[] {
+function statusRemark(shop: AppContext, order: OrderRecord, others: readonly (string | undefined)[]): Html[] {
   const { i18n } = shop
   const deadline = shop.node.payments.listWays(order)[0]?.payBy
   const due = getAmountToPay(order)
   const texts = [
     doubtText(i18n, order),
+    ...others,
+    order.awaitsReturn && i18n.t('order.awaitsReturn'),
+    order.exchangeFor && i18n.t('order.exchangeFor', { number: order.exchangeFor.number }),
+    // A deadline says by itself that the order waits for a payment. An exchange has none.
+    due > 0 && !deadline && shop.node.payments.isAwaited(order) && i18n.t('order.awaitsPayment'),
     due > 0 &&
       due !== getCurrent(order).total &&
       i18n.labeled(i18n.t('pay.due'), i18n.money(due, order.currency)),
@@ -364,11 +370,13 @@ async function ordersView({ shop, context }: Visit, { claims }: Shopper): Promis
   const found = await shop.node.orders.list({ ...query, includesMatchedByEmail: true })
   // Leave out an attempt that the checkout has refused at once, because to the shopper it never was an order.
   const orders = found.items.filter(({ status, isRefusedLate }) => status !== 'refused' || isRefusedLate)
+  const remarks = await Promise.all(shopperOrderRemarks.list(shop).map(({ read }) => read(shop, orders)))
+  const listRemarks = ({ id }: OrderRecord) => remarks.map((byOrder) => byOrder.get(id))
   const rows = orders.map((order) => [
     textLink(`/orders/${order.id}`, order.number ?? i18n.t('order.title')),
     i18n.day(order.createdAt),
     html`${statusBadge(i18n, order)}
-    ${order.isMatchedByEmail ? '' : payLink(shop, order)}${statusRemark(shop, order)}`,
+    ${order.isMatchedByEmail ? '' : payLink(shop, order)}${statusRemark(shop, order, listRemarks(order))}`,
     order.lines.length === 0 ? '' : formatCurrentTotal(i18n, order),
   ])
   // Offer guests the order lookup, because orders that they placed on another device are not in this

@@ -207,27 +207,40 @@ function join(parts: readonly Part[]): Part[] {
 }
 
 /**
+ * Returns an earlier version's `lines` if their prices hold for `order`, and otherwise none. They don't hold if
+ * only one of the two has the shop's tax deducted, as after a switch between an export and a pickup.
+ */
+function keepComparable(order: OrderRecord, earlier: OrderRecord, lines: OrderLine[]): OrderLine[] {
+  return !order.quote?.isHomeTaxDeducted === !earlier.quote?.isHomeTaxDeducted ? lines : []
+}
+
+/**
  * Returns the lines that the order's last edit removed. If staff add such a variant again, it gets its old
  * price, so that the edit can be undone exactly.
  */
 function listRemoved(order: OrderRecord): OrderLine[] {
   const last = findLatest(order, 'edited')
+  if (last === undefined) return []
   const kept = new Set(getCurrent(order).lines.map((line) => line.variant))
-  return last === undefined
-    ? []
-    : getCurrent(getOrderAtRevision(order, last.index)).lines.filter(({ variant }) => !kept.has(variant))
+  const before = getOrderAtRevision(order, last.index)
+  return keepComparable(
+    order,
+    before,
+    getCurrent(before).lines.filter(({ variant }) => !kept.has(variant)),
+  )
 }
 
 /**
  * Returns the lines that the customer returned for an exchange, followed by those that they returned for each
- * earlier exchange in its chain. The list is empty for any other order.
+ * earlier exchange in its chain, as far as their prices hold for `order`. The list is empty for any other order.
  */
-function listReturned(tables: OrderRows, { id, exchangeFor }: OrderRecord): OrderLine[] {
+function listReturned(tables: OrderRows, order: OrderRecord, { id, exchangeFor } = order): OrderLine[] {
   if (exchangeFor === undefined) return []
   const first = tables.orders.read(exchangeFor.order)
   const { entry, credit } = listExchanges(first).find((exchange) => exchange.order === id)!
-  const { lines } = getOrderAtRevision(first, entry + 1)
-  return [...credit.lines.map(({ line }) => lines[line]!), ...listReturned(tables, first)]
+  const then = getOrderAtRevision(first, entry + 1)
+  const lines = credit.lines.map(({ line }) => then.lines[line]!)
+  return [...keepComparable(order, then, lines), ...listReturned(tables, order, first)]
 }
 
 /**

@@ -232,9 +232,9 @@ function appendLines(
 const isPickup = (quote: Quote | undefined): boolean => quote?.shippingMethod?.pickup !== undefined
 
 /**
- * Returns the parts of an edit that switches between pickup and delivery, with their agreed prices as they
- * are in the shop's country. For example, a lamp of €119 is exported for €100, because the shop deducts its
- * 19% tax. If the customer picks the lamp up after all, that tax is owed, and the lamp costs €119 again.
+ * Returns the parts of an edit or an exchange that switches between pickup and delivery, with their agreed
+ * prices as they are in the shop's country. For example, a lamp of €119 is exported for €100, because the shop
+ * deducts its 19% tax. If the customer picks the lamp up after all, that tax is owed, and it costs €119 again.
  * Shipped units, deleted variants and the prices that staff enter in this edit stay as they are.
  * @param quote The draft's quote after the switch. For a pickup, it has the shop's own tax rates.
  */
@@ -263,12 +263,12 @@ function scaleReduction({ base }: Subject, part: Part, unitPrice: number): numbe
 }
 
 /**
- * Splits a draft into parts, and quotes them at today's rates. `isMoved` is true if an edit switches between
- * pickup and delivery.
+ * Splits a draft into parts, and quotes them at today's rates. `isMoved` is true if an edit or an exchange
+ * switches between pickup and delivery.
  */
 function planAndQuote(tables: OrderRows, subject: Subject, code: AppliedDiscount | undefined) {
-  const edited = getEdited(subject)
-  const split = (isMoved: boolean) => listParts(tables, subject.draft, subject.base, isMoved)
+  const { base } = subject
+  const split = (isMoved: boolean) => listParts(tables, subject.draft, base, isMoved)
   const plan = (parts: Part[]) => ({
     parts,
     ...quoteDraft(tables, subject, parts, code && limitCode(tables, subject, parts, code)),
@@ -277,9 +277,7 @@ function planAndQuote(tables: OrderRows, subject: Subject, code: AppliedDiscount
   // A switch between pickup and delivery can change the tax, because a pickup is taxed at the shop's
   // location. In that case, plan again with the unshipped units taxed anew.
   const isMoved =
-    edited !== null &&
-    !keepsShipping(tables, subject, code) &&
-    isPickup(first.quote) !== isPickup(edited.quote)
+    base !== null && !keepsShipping(tables, subject, code) && isPickup(first.quote) !== isPickup(base.quote)
   return { ...(isMoved ? plan(withHomePrices(tables, subject, split(true), first.quote)) : first), isMoved }
 }
 

@@ -52,7 +52,13 @@ const customersMax = 5
  */
 const candidatesMax = 200
 
-type Failure = { readonly message?: string; readonly status: number; readonly errors?: Errors }
+type Failure = {
+  readonly message?: string
+  readonly status: number
+  readonly errors?: Errors
+  /** Set if the command has refused the draft. The preview's reason is then shown, because it names deleted items. */
+  readonly isRefusal?: boolean
+}
 
 /**
  * Returns the variants that best match the search text. If the text is empty, an exchange suggests the
@@ -118,7 +124,7 @@ async function show(
     customers: await findCustomers(shop, typed),
     isUnsaved,
     obstacle: Object.values(errors)[0] ?? explain(preview),
-    message: failure?.message ?? null,
+    message: (failure?.isRefusal ? explain(preview) : null) ?? failure?.message ?? null,
   })
   return { ...view, status: failure?.status ?? 200 }
 }
@@ -199,7 +205,11 @@ async function submit(visit: AdminVisit, kind: Task['kind']): Promise<View | Res
     if (!isSoukError(error) || error.code === 'internal') throw error
     if (error.code === 'precondition-failed') return await startOver()
     const fresh = error.code === 'key-reused' ? { key: randomUUID() } : {}
-    const failure = { message: describeFailure(error), status: problemKinds[error.code].status }
+    const failure = {
+      message: describeFailure(error),
+      status: problemKinds[error.code].status,
+      isRefusal: error.code === 'conflict',
+    }
     return await show(shop, task, { ...typed, ...fresh }, failure)
   }
 }

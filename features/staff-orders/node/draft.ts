@@ -6,6 +6,7 @@
 import { z } from 'zod'
 import { orderDetailsSchema } from '#crdt/order-details.ts'
 import { orderLinesMax } from '#node/shop/carts/cart.ts'
+import type { VariantLabel } from '#node/shop/catalog/queries.ts'
 import { commandDayField } from '#node/shop/catalog/release-date.ts'
 import { sellingCurrencySchema } from '#node/shop/currency/conversion.ts'
 import { discountCodeSchema } from '#node/shop/discounts/discount.ts'
@@ -17,6 +18,7 @@ import { orderExemptionSchema } from '#node/shop/quotes/exemption.ts'
 import { quoteSchema } from '#node/shop/quotes/quote.ts'
 import { shippingMethodLengthMax, shippingOptionSchema } from '#node/shop/quotes/shipping.ts'
 import { messageSchema, orderIdSchema, requestLocaleSchema, text, variantIdSchema } from '#util/id-schemas.ts'
+import type { VariantId } from '#util/ids.ts'
 import { metadataSchema } from '#util/metadata.ts'
 import { currencySchema, priceAmountSchema } from '#util/money.ts'
 
@@ -91,6 +93,11 @@ export type Draft = z.infer<typeof draftSchema>
 export type Subject = Pick<OrderRecord, 'user' | 'contact' | 'conversion'> & {
   readonly draft: Draft
   readonly base: OrderRecord | null
+  /**
+   * Returns the last SKU and title of a deleted variant. Only a preview has it, because commands must not read
+   * those names. A draft that adds such a variant is refused anyway.
+   */
+  readonly labelDeleted?: (variant: VariantId) => VariantLabel
 }
 
 /** The prices that a draft would have if it were saved. */

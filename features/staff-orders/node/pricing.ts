@@ -180,12 +180,12 @@ function describeLines(
     const { variant, quantity, origin, taken } = part
     const old = findOld(part)
     const info = tables.variants.get(variant)
-    const { sku, title } = old ?? { sku: info?.sku ?? null, title: info === null ? variant : fullTitle(info) }
+    const label = old ?? (info ? { sku: info.sku, title: fullTitle(info) } : subject.labelDeleted?.(variant))
     const reserved = old === undefined ? 0 : Math.min(taken, kept[origin]!)
     return {
       variant,
-      sku,
-      title,
+      sku: label?.sku ?? null,
+      title: label?.title || variant,
       quantity: quantity - reserved,
       unitPrice: prices[index]!,
       isGift: part.isGift,

@@ -8,7 +8,7 @@ import type { PaymentMethod } from '#node/shop/orders/payment-methods.ts'
 import { computeOrderId } from '#node/shop/orders/placing/checkout.ts'
 import { readToday } from '#node/shop/quotes/today.ts'
 import { requireFound } from '#util/errors.ts'
-import type { CommandId, OrderId, UserId } from '#util/ids.ts'
+import type { CommandId, OrderId, UserId, VariantId } from '#util/ids.ts'
 import { createOrder, editOrder, loadSubject, requestPayment, setPaymentMethod } from './commands.ts'
 import { draftSchema, previewSchema, type Draft, type Preview } from './draft.ts'
 import { planDraft } from './plan.ts'
@@ -50,7 +50,12 @@ export class StaffOrderService {
       await stores.shop.products.preloadInSlices(draft.lines, context.clock)
       const subject = loadSubject(stores.shop, draft)
       if (subject === null) return null
-      const plan = planDraft(stores.shop, subject, formatInstant(clusterTime.calendarMs()))
+      const labelDeleted = (variant: VariantId) => stores.shop.variants.getLabel(variant)
+      const plan = planDraft(
+        stores.shop,
+        { ...subject, labelDeleted },
+        formatInstant(clusterTime.calendarMs()),
+      )
       const { lines, parts, items, current, shippingOptions, credited, balance, rejection } = plan
       return {
         conversion: subject.conversion,

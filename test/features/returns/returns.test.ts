@@ -232,6 +232,22 @@ describe('staff', () => {
     },
   )
 
+  test('read the title of a wanted size that is deleted before they review or confirm the exchange', async () => {
+    const { app, ask, states } = await start()
+    const exchangeFor = variantOf(app, 'SHIRT-M')
+    const { json } = await ask([{ ...one, exchangeFor }])
+    const { clerk, href, confirm } = await review(app, json['id'], 'exchange')
+    await fetchFrom(app, '/api/admin/products/shirt', {
+      method: 'DELETE',
+      headers: { ...asAdmin, 'If-Match': '*' },
+    })
+    for (const page of [await clerk.get(href), await confirm()]) {
+      expect(toWords(page)).toContain('Linen Shirt – M is not in the catalog')
+      expect(toWords(page).toLowerCase()).not.toContain(exchangeFor.toLowerCase())
+    }
+    expect(await states()).toEqual(['requested'])
+  })
+
   test('get an empty form from the link of a return that has been declined', async () => {
     const { app, ask } = await start()
     const { json } = await ask([one])

@@ -6,16 +6,7 @@ import { putCode } from '#test/fixtures/checkout.ts'
 import { fetchFrom } from '#test/fixtures/shop.ts'
 import { AdminClient } from '#test/http/admin-client.ts'
 import { contact, mailingShop, readMails } from '#test/http/shop/mail/mailbox.ts'
-import {
-  asCustomer,
-  buy,
-  offerReturns,
-  one,
-  refund,
-  start,
-  units,
-  variantOf,
-} from './return-shop.ts'
+import { asCustomer, buy, offerReturns, one, refund, start, units, variantOf } from './return-shop.ts'
 
 describe('closing a return', () => {
   test('tells the customer once, on the page and by e-mail, that nothing was refunded', async () => {

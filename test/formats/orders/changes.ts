@@ -27,6 +27,7 @@ type Entry = {
   readonly giftCards?: readonly { readonly amount: Money }[]
 }
 type Order = { readonly paymentMethod?: string; readonly history: readonly Entry[] }
+type Return = { readonly state: string; readonly items: readonly { quantity: number; settled: number }[] }
 
 const orderExports = /^orders\/export/
 
@@ -79,6 +80,13 @@ function nameCardOnce(text: string): string {
   })
 }
 
+/** Returns a return with its `outcome`, if it has ended. No customer of the release could cancel a return. */
+function addOutcome(request: Return) {
+  if (request.state === 'requested') return request
+  const isSettled = request.items.every(({ quantity, settled }) => settled === quantity)
+  return { ...request, outcome: request.state === 'declined' ? 'declined' : isSettled ? 'settled' : 'closed' }
+}
+
 /** The changes that were made on purpose. */
 export const intendedChanges: readonly Change[] = [
   {
@@ -115,6 +123,12 @@ export const intendedChanges: readonly Change[] = [
     name: 'an invoice names a gift card’s payment once',
     paths: /^invoices\/.*\/pdf$/,
     apply: (texts: string[]) => texts.map(nameCardOnce),
+  },
+  {
+    name: 'a return that has ended has an `outcome`',
+    paths: /^withdrawals\?/,
+    apply: (withdrawals: { return?: Return }[]) =>
+      withdrawals.map((one) => (one.return ? { ...one, return: addOutcome(one.return) } : one)),
   },
 ]
 

@@ -15,7 +15,7 @@ import { findLatest, getLatest, listEventsOf } from '#node/shop/orders/ledger/ev
 import { sumCardPayments, sumCards } from '#node/shop/orders/ledger/gift-cards.ts'
 import { getCashLedger } from '#node/shop/orders/ledger/ledger.ts'
 import { listTransfers } from '#node/shop/orders/ledger/references.ts'
-import { listTenders } from '#node/shop/orders/ledger/tenders.ts'
+import { findLastMethod } from '#node/shop/orders/ledger/tenders.ts'
 import { countReturned } from '#node/shop/orders/ledger/units.ts'
 import { getStaffMetadata } from '#node/shop/orders/metadata.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
@@ -149,8 +149,7 @@ const orderedColumns: Columns<Row> = {
   'Line tax rate': lineColumn(({ quote }, { index }) => ({ value: quote.lines[index]!.rate })),
   'Line tax': lineColumn(({ taxes }, { index, price }) => price(taxes.lines[index]!)),
   'Line returned': lineColumn(({ returned }, { index }) => ({ value: String(returned[index]) })),
-  'Payment method': ({ order }) =>
-    listTenders(order).findLast(({ method }) => method !== 'gift-card')?.method ?? order.paymentMethod,
+  'Payment method': ({ order }) => findLastMethod(order),
   Holds: ({ order }) => order.holds?.join(', '),
   Company: ({ contact }) => contact.company,
   'VAT ID': ({ contact }) => contact.vatId,

@@ -27,14 +27,25 @@ function toTender(
   return method === undefined ? null : { method }
 }
 
+/** Returns the means of each payment that was not voided, oldest first. */
+function listPaidTenders(order: OrderRecord, chosen: PaymentMethod | undefined): Tender[] {
+  return listTransfers(order).flatMap((event) =>
+    event.kind === 'paid' && event.amount > 0 ? (toTender(order, chosen, event) ?? []) : [],
+  )
+}
+
+/** Returns the method by which money was last paid for an order, or else the method that was chosen. */
+export function findLastMethod(order: OrderRecord): PaymentMethod | undefined {
+  const methods = listPaidTenders(order, order.paymentMethod).map(({ method }) => method)
+  return methods.findLast((method) => method !== 'gift-card') ?? order.paymentMethod
+}
+
 /**
  * Returns the means by which an order was paid, each once, in the sequence of its payments. The `chosen` method
  * follows while money is due, and if the order has ended while it waited for money by that method.
  */
 export function listTenders(order: OrderRecord, chosen = order.paymentMethod): Tender[] {
-  const tenders = listTransfers(order).flatMap((event) =>
-    event.kind === 'paid' && event.amount > 0 ? (toTender(order, chosen, event) ?? []) : [],
-  )
+  const tenders = listPaidTenders(order, chosen)
   if (order.pendingCards !== undefined) tenders.push({ method: 'gift-card' })
   const hasMoney = tenders.some(({ method }) => method !== 'gift-card')
   const wasCovered = replay(order).some(

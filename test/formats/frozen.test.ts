@@ -43,6 +43,14 @@ const agreedChanges = new Set([
   'order-summary response.required.toPrepare',
   // The gifts make a hash longer. A node of 1.0.0 refuses only one that also has hundreds of lines or long ids.
   'order-place request.properties.request.properties.hash.maxLength',
+  // Only a cluster at feature level 5 issues invoices of format 3.
+  ...[
+    'event-feed response.anyOf.0.properties.events.items.properties.invoice',
+    'mail-events response.properties.events.items.properties.invoice',
+    'invoice response.anyOf.0',
+    'invoices response.properties.items.items',
+    'invoices-of-buyer response.properties.items.items',
+  ].flatMap((invoice) => ['const', 'enum'].map((key) => `${invoice}.properties.formatVersion.${key}`)),
   // Zod now names the format differently. Its patterns are the same.
   'checkout.configure.body.properties.settings.properties.taxRates.items.properties.firstDay.format',
 ])

@@ -252,12 +252,15 @@ function formatTerms(source: Source): string {
   const { i18n, money, kind, total, paidAt, amountPaid = 0, amountDue, shippedAt, requiresShipping } = source
   const { paidByGiftCard = 0 } = source
   if (kind !== 'invoice') return ''
-  // `amountPaid` includes what gift cards have paid, so the two must not read like two payments.
-  const cardsText = amountPaid > paidByGiftCard ? 'sheet.ofThatByGiftCard' : 'sheet.paidByGiftCard'
+  // `amountPaid` includes what gift cards have paid, so the two must not read like two payments. An invoice of
+  // an earlier format keeps the wording with which it was issued.
+  const namesCardsOnce = source.formatVersion === 3
+  const cardsText =
+    namesCardsOnce && amountPaid > paidByGiftCard ? 'sheet.ofThatByGiftCard' : 'sheet.paidByGiftCard'
   return [
     paidAt !== null && i18n.t('sheet.paid', { day: i18n.day(paidAt) }),
     amountPaid > 0 &&
-      amountPaid !== paidByGiftCard &&
+      !(namesCardsOnce && amountPaid === paidByGiftCard) &&
       i18n.t('sheet.amountPaid', { amount: money(amountPaid) }),
     paidByGiftCard > 0 && i18n.t(cardsText, { amount: money(paidByGiftCard) }),
     amountPaid > total && i18n.t('sheet.overpaid', { amount: money(amountPaid - total) }),

@@ -22,9 +22,9 @@ export const invoiceSchema = z.object({
   number: text(),
   /**
    * Absent in the oldest documents. Those must keep rendering unchanged, so content that was added later is
-   * rendered only if this is set.
+   * rendered only if this is set. From version 3 on, a gift card's payment is named only once.
    */
-  formatVersion: z.literal(2).optional(),
+  formatVersion: z.literal([2, 3]).optional(),
   /** Set from feature level 4 on. The e-invoice may then state a price for a base quantity. */
   hasExactPrices: z.literal(true).optional(),
   kind: invoiceKindSchema,

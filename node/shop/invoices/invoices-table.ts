@@ -42,7 +42,10 @@ const pageSizeBytesMax = 1_000_000
 /** The `shop.db` tables that invoices use. */
 export type InvoiceRows = QuoteRows & { readonly invoices: InvoiceTable }
 
-type OtherRows = Pick<CoreRows & QuoteRows, 'timelines' | 'settings' | 'pricing' | 'currency'> & {
+type OtherRows = Pick<
+  CoreRows & QuoteRows,
+  'timelines' | 'settings' | 'pricing' | 'currency' | 'supports'
+> & {
   readonly application: StateDefinition
 }
 type Row = { json: string; buyer: string | null; offered: string | null; is_erased: number | null }
@@ -259,7 +262,7 @@ export class InvoiceTable extends PublishingTable<typeof invoiceEventTypes> {
     const earlier = this.#listEarlier(given)
     const { buyer, email, erasure, ...draft } = { ...given, books: this.#toBooks(given, earlier) }
     const { series, sequence, number } = this.#findNext(draft.kind === 'invoice' ? 'invoices' : 'creditNotes')
-    const format = { formatVersion: 2, hasExactPrices: true }
+    const format = { formatVersion: this.#rows.supports({ level: 5 }) ? 3 : 2, hasExactPrices: true }
     addToTotals(this.connection, draft, earlier)
     this.connection.run(
       `INSERT INTO invoices (number, series, sequence, kind, "order", issued_at, total, json)

@@ -70,16 +70,6 @@ function dropEmpty(references = ''): string {
   return references.split(', ').filter(Boolean).join(', ')
 }
 
-/** Rewords the sentences of an invoice that say what was paid, and what gift cards have paid. */
-function nameCardOnce(text: string): string {
-  const sentences = /Already paid: ([^ ]+)\. Prepaid by gift card: ([^ ]+)\./
-  const toCents = (price: string): number => Number(price.replaceAll(/\D/g, ''))
-  return text.replace(sentences, (both, paid: string, byCard: string) => {
-    if (paid === byCard) return `Prepaid by gift card: ${byCard}.`
-    return toCents(paid) > toCents(byCard) ? `Already paid: ${paid}. Of that, by gift card: ${byCard}.` : both
-  })
-}
-
 /** Returns a return with its `outcome`, if it has ended. No customer of the release could cancel a return. */
 function addOutcome(request: Return) {
   if (request.state === 'requested') return request
@@ -120,40 +110,9 @@ export const intendedChanges: readonly Change[] = [
     },
   },
   {
-    name: 'an invoice names a gift card’s payment once',
-    paths: /^invoices\/.*\/pdf$/,
-    apply: (texts: string[]) => texts.map(nameCardOnce),
-  },
-  {
     name: 'a return that has ended has an `outcome`',
     paths: /^withdrawals\?/,
     apply: (withdrawals: { return?: Return }[]) =>
       withdrawals.map((one) => (one.return ? { ...one, return: addOutcome(one.return) } : one)),
-  },
-]
-
-/**
- * The answers that this tree gets wrong. They apply after the intended changes. Whoever fixes a fault deletes
- * it here, because the replay then fails.
- */
-export const knownFaults: readonly Change[] = [
-  {
-    name: 'the export’s `Payment method` ignores a later payment by a method that has paid before',
-    paths: orderExports,
-    apply: (csv: Csv, shop) =>
-      changeRows(csv, shop, (row, order) => ({
-        'Payment method': [...new Set(listPaidMethods(order))].at(-1) ?? row['Payment method']!,
-      })),
-  },
-  {
-    name: 'the export’s `Payment method` is the chosen method while money is due, though another has paid',
-    paths: orderExports,
-    apply: (csv: Csv, shop) =>
-      changeRows(csv, shop, (row, order): Row => {
-        const { paymentMethod: chosen } = order
-        const isDue = ['placed', 'shipped'].includes(row['Status']!) && Number(row['Amount due']) > 0
-        const isAwaited = isDue && chosen && !listPaidMethods(order).includes(chosen)
-        return isAwaited ? { 'Payment method': chosen } : {}
-      }),
   },
 ]

@@ -10,7 +10,7 @@ import { copyFileSync, cpSync, existsSync, mkdirSync, readFileSync } from 'node:
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { installRelease, releases } from '#test/formats/releases.ts'
-import { intendedChanges, knownFaults } from './changes.ts'
+import { intendedChanges } from './changes.ts'
 import { countOrders, fixturePath, readShops, recordedVersion } from './recording.ts'
 import { replay } from './replay.ts'
 
@@ -62,8 +62,7 @@ for (let part = firstPart; total.orders < ordersMin; part += 1) {
   total.orders += countOrders(shops)
   total.differences += differences.length
 }
-for (const [title, list] of Object.entries({ intended: intendedChanges, 'known fault': knownFaults }))
-  for (const { name } of list)
-    console.log(`${title}, in ${changes.filter((one) => one === name).length} answers: ${name}`)
+for (const { name } of intendedChanges)
+  console.log(`intended, in ${changes.filter((one) => one === name).length} answers: ${name}`)
 console.log(`${total.orders} orders of ${recordedVersion}, ${total.differences} unexplained differences`)
 process.exitCode = total.differences === 0 ? 0 : 1

@@ -2,7 +2,7 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import { read } from './answers.ts'
-import { intendedChanges, knownFaults } from './changes.ts'
+import { intendedChanges } from './changes.ts'
 import type { RecordedShop } from './recording.ts'
 import { startStoredShop } from './stored-shop.ts'
 
@@ -41,7 +41,7 @@ export async function replay(recorded: RecordedShop): Promise<Replay> {
   await using shop = await startStoredShop(recorded.stored, recorded.nowMs)
   for (const { answer, ...question } of recorded.readings) {
     let expected = answer
-    for (const { name, paths, apply } of [...intendedChanges, ...knownFaults]) {
+    for (const { name, paths, apply } of intendedChanges) {
       if (!paths.test(question.path)) continue
       const body = apply(expected.body as never, recorded)
       if (!isDeepStrictEqual(body, expected.body)) result.changes.push(name)

@@ -98,6 +98,7 @@ test.each([
 ])('an invoice with %i paid counts a gift card’s part once', (amountPaid, terms) => {
   const total = 10_380
   const { remarks } = read({
+    formatVersion: 3,
     total,
     paidAt: null,
     amountPaid,

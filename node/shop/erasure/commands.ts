@@ -125,6 +125,9 @@ export const recordErasedAddress = command('erased-address.record', {
     erasures.append({ index, orders: [hash as OrderId] })
     return succeeded(null)
   },
+  // Leave the hash out, because the audit log would tell whether a guessed address was erased.
+  audit: ({ erasedAddresses }, { hash }) =>
+    erasedAddresses.has(hash) ? () => [] : named('customer.erased', 'address'),
 })
 
 /**

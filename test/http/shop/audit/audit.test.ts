@@ -52,9 +52,10 @@ test('the audit log records the actions on an order, but none of the customer’
   await call(app, `orders/${id}/cancel`, { method: 'POST' })
   await clerk.get(`/admin/orders/export?q=${contact.email}`)
   await call(app, 'erasures', { json: { email: contact.email } })
-  const { json, text } = await call(app, 'audit-log?limit=5')
+  const { json, text } = await call(app, 'audit-log?limit=6')
   expect(json['items']).toMatchObject([
     { action: 'customer.erased' },
+    { action: 'customer.erased', subject: 'address' },
     { action: 'export.downloaded', subject: 'orders', actor: { name: 'Zoë' } },
     { action: 'order.cancelled', subject: 'S-000001' },
     { action: 'order.note-added' },

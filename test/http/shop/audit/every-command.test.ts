@@ -4,6 +4,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { toCardId } from '#features/gift-cards/node/gift-card.ts'
 import { toRedirectId } from '#features/redirects/node/redirect.ts'
 import { actingAs } from '#http/core/auth/actor.ts'
+import { hashPrefix } from '#node/shop/accounts/address-hash.ts'
 import type { AuditEntry } from '#node/shop/audit/entry.ts'
 import { beginReview } from '#node/shop/orders/review/apply-review.ts'
 import { application } from '#server/modules.ts'
@@ -193,6 +194,7 @@ test('every kind of audited command adds a readable entry to the audit log that 
     'subscriber.erase': { id: orderId(8) },
     'withdrawals.erase': { ids: [withdrawal.id] },
     'previous-emails.erase': { changes: [] },
+    'erased-address.record': { hash: `${hashPrefix}${'0'.repeat(24)}` },
     'orders.erase': { orders: [id] },
     'account.erase': { user },
     'upgrade.finalize': async () => {

@@ -17,12 +17,13 @@ test('every command writes to the audit log, unless it is on the list of command
       String.raw`restart\.|remote-images\.|\w+\.(checkpoint|index))`,
   )
   const byShoppers =
-    /^(account\.|tokens\.|address\.|guest\.|order\.(place|refuse)|withdrawal\.(receive|request))/
+    /^(account\.|tokens\.|address\.|guest\.|order\.(place|refuse)|withdrawal\.(receive|request|cancel))/
   expect(others.filter((kind) => !byNodes.test(kind) && !byShoppers.test(kind)).sort()).toEqual([
     'backup.record-fork',
     'erasure.continue',
     'gift-card.add-code',
     'gift-card.attend',
+    'gift-card.examine-codes',
     'invoice-buyers.expire',
     'mail.expire',
     'mail.queue',

@@ -83,8 +83,14 @@ function readPdfPages(bytes: Uint8Array): string {
       .match(/(?<=\nstream\n)[^]*?(?=\nendstream)/g) ?? []
   const shown = streams.filter((stream) => /\] TJ\n|beginbfrange/.test(stream))
   assert(shown.length >= 2, 'a PDF has a page with text, and a font')
-  // Leave out the commands that set a color, because older releases repeat them for every text.
+  // Leave out the commands that set a color, because older releases repeat them for every text. They also put a
+  // space between the characters of a ligature, such as `<0066 0069>` for "fi".
   return shown
+    .map((stream) =>
+      stream.includes('beginbfrange')
+        ? stream.replaceAll(/(?<=<[\da-f]*)([\da-f]{4})(?=(?:[\da-f]{4})+>)/g, '$1 ')
+        : stream,
+    )
     .toSorted()
     .join('')
     .replaceAll(/^.* (cs|scn)\n/gim, '')
@@ -194,13 +200,21 @@ function changeSalesReport({ totals, items, ...report }: SalesReport): object {
   }
 }
 
+/** Since 1.1.0, the export's references have no comma for a gift card, which has no reference. */
+function changeExport(rows: unknown): unknown {
+  return JSON.parse(JSON.stringify(rows), (key, value: unknown) =>
+    key === 'Payment reference' ? String(value).replace(/^, /, '') : value,
+  )
+}
+
 /** Returns a recorded body with the changes that were made on purpose since its release. */
 export function addChanges(version: string, { route, body }: Exchange): unknown {
-  if (version === '1.0.0') return body
-  // Since 1.0.0-rc.4, a PDF embeds its fonts without hinting, so its bytes differ. Its XML must still be the
-  // same. The recordings have no `pagesSha256`, but the tests that run an old release compare that too.
+  // A PDF's bytes depend on the release, for example on how it embeds its fonts. Its pages and its XML must
+  // still be the same. The oldest recordings have no `pagesSha256`, but the tests that run an old release
+  // compare that too.
   if (route.endsWith('/pdf'))
     return Object.fromEntries(Object.entries(body as object).filter(([name]) => name !== 'sha256'))
+  if (version === '1.0.0') return route.startsWith('GET /api/admin/orders/export') ? changeExport(body) : body
   if (route === 'GET /api/cart') return changeCart(body as Cart)
   if (version === '1.0.0-rc.5' && route.startsWith('GET /api/admin/reports/sales'))
     return changeSalesReport(body as SalesReport)

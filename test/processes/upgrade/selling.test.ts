@@ -189,7 +189,10 @@ async function expectPagesServed(cluster: TestCluster, node: string): Promise<vo
   for (const path of ['/cart', '/checkout'])
     expect(await read(path, { headers: { cookie: cookie.join('; ') } })).toContain('$21.00')
 
-  expect(await read('/admin', { headers: cluster.adminHeaders() })).toMatch(/orders? to ship/)
+  const body = new URLSearchParams({ token: cluster.adminToken(), name: 'Ada' })
+  const login = await fetch(cluster.url(node, '/admin/login'), { method: 'POST', body, redirect: 'manual' })
+  const session = login.headers.getSetCookie().map((line) => line.split(';')[0])
+  expect(await read('/admin', { headers: { cookie: session.join('; ') } })).toMatch(/orders? to ship/)
   const year = new Date().getUTCFullYear()
   const report = await call(`GET admin/reports/sales?from=${year - 1}-12-01&to=${year + 1}-02-01&by=variant`)
   expect(JSON.stringify(report['items'])).toContain('SOCK')

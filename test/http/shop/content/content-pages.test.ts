@@ -88,14 +88,14 @@ test('resubmitting a new page after a lost response creates it once', async () =
   expect(json['pages']?.map(({ name }) => name)).toEqual(['shipping', 'imprint'])
 })
 
-test('deleting a page twice succeeds, and saving a form for the deleted page reports a conflict and keeps the typed text', async () => {
+test('deleting a page again says that it is gone, and saving a form for the deleted page reports a conflict and keeps the typed text', async () => {
   const { app } = await startShop()
   const clerk = await AdminClient.at(app)
   await clerk.post('/admin/pages', { title: 'Imprint', text: 'Here', revision: '0' })
   const seen = /name="revision" value="(\d+)"/.exec((await clerk.get('/admin/pages/imprint')).text)?.[1] ?? ''
-  for (let times = 0; times < 2; times += 1) {
+  for (const outcome of ['saved=true', 'done=absent']) {
     const deleted = await clerk.post('/admin/pages/imprint', { remove: 'true', revision: seen })
-    expect(deleted.headers.get('location')).toBe('/admin/pages?saved=true')
+    expect(deleted.headers.get('location')).toBe(`/admin/pages?${outcome}`)
   }
   const late = await clerk.post('/admin/pages/imprint', {
     title: 'Imprint',

@@ -108,7 +108,7 @@ function returnsHtml({ shop, form }: DraftPage, order: OrderRecord): Html {
   })
   return section(
     t('Items that come back'),
-    html`${itemList(rows, 'draft-lines')} ${restockChoice(form.typed)}`,
+    html`${itemList(rows, 'draft-lines')} ${restockChoice(form.typed, order)}`,
   )
 }
 

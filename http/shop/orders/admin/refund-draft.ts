@@ -25,6 +25,7 @@ import {
   pickLines,
 } from '#node/shop/orders/shipments/fulfillment.ts'
 import { listUnsentGifts } from '#node/shop/orders/shipments/gifts.ts'
+import { toLineUnits } from '#node/shop/orders/shipments/shipments.ts'
 import { roundRefund } from '#node/shop/payments/rounding.ts'
 import { computeCredit, valueKept, type Credit } from '#node/shop/quotes/credits.ts'
 import { sumGross } from '#node/shop/quotes/totals.ts'
@@ -164,7 +165,7 @@ export function readRefundDraft(shop: AppContext, order: OrderRecord, typed: For
   const refund = isGatewayRefund(order, typed)
     ? roundRefund(order, shop.node.currency.resolve(order.currency), exact)
     : exact
-  const restock = readRestock(typed)
+  const restock = readRestock(typed, order, toLineUnits(quantities))
   const change: OrderChange = {
     to: refund > 0 ? 'refunded' : 'credited',
     lines: goods.lines.map(toChangeLine),

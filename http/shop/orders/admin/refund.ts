@@ -199,7 +199,7 @@ function choicesHtml(shop: AppContext, order: OrderRecord, state: FormState): Ht
   return html`<section class="box">
       <h2>${t('Items')} ${smallText(textLink(`${refundHref(order)}?all=true`, t('Select all')))}</h2>
       ${table('list amounts returns', heads, rows)}
-      ${(hasShipment(order) ? restockChoice : restockCheckbox)(state.typed)}
+      ${hasShipment(order) ? restockChoice(state.typed, order) : restockCheckbox(state.typed)}
       ${isPartiallyShipped(order) && typedBox(state.typed, 'isReturn', returnLabel)}
       ${unassigned > 0 && typedBox(state.typed, 'alreadyCredited', assignment)}
     </section>

@@ -8,25 +8,37 @@ import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { canChange } from '#http/shop/orders/permissions.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
+import { countCollected, isPartlyCollected } from '#node/shop/orders/shipments/fulfillment.ts'
 import { listAwaitedReturns } from '#node/shop/orders/shipments/returns.ts'
+import type { LineUnits } from '#node/shop/orders/shipments/shipments.ts'
 import { restockCheckbox, stepForm, unitsInput } from './components.ts'
 
 /**
  * Renders the question of what has become of the shipped items in a refund or an exchange. The default is
- * that the customer still has them, so that no unit is for sale before staff have seen it.
+ * that the customer still has them, so that no unit is for sale before staff have seen it. A pickup that
+ * nobody has collected is still in the store, so it is restocked like an order that has not shipped.
  */
-export function restockChoice(typed: FormValues): Html {
+export function restockChoice(typed: FormValues, order: OrderRecord): Html {
+  const isMixed = isPartlyCollected(order)
+  if (order.awaitsPickup && !isMixed) return restockCheckbox(typed)
   const choices = [
-    ['', t('Wait for them to come back')],
+    ['', isMixed ? t('Wait if any were collected, or else restock') : t('Wait for them to come back')],
     ['true', t('They are here. Restock them now')],
     ['false', t('Don’t wait, and don’t restock')],
   ] as const
   return field({ typed }, { name: 'restock', label: t('Shipped items'), choices, isOptional: true })
 }
 
-/** Reads the answer to `restockChoice`. Returns undefined if the items are still to come back. */
-export function readRestock({ restock }: FormValues): boolean | undefined {
-  return restock ? restock === 'true' : undefined
+/** Reads the answer to `restockChoice` for the selected units. Returns undefined if they are to come back. */
+export function readRestock(
+  { restock }: FormValues,
+  order: OrderRecord,
+  selected: readonly LineUnits[],
+): boolean | undefined {
+  if (restock) return restock === 'true'
+  if (!isPartlyCollected(order)) return undefined
+  const collected = countCollected(order)
+  return selected.every(({ line }) => collected[line] === 0) || undefined
 }
 
 /** Renders a card for each return that an order awaits, with the form that records what has arrived. */

@@ -8,7 +8,7 @@ import type { OrderRecord, OrderLine } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { countBackordered } from '#node/shop/stock/stock.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
-import { countShipped, hasShipment, listShipments, type LineUnits } from './shipments.ts'
+import { countShipped, hasShipment, listShipments, sumByLine, type LineUnits } from './shipments.ts'
 
 /**
  * Returns the lines with `backordered` set to the units that are not in stock now. If several lines have the
@@ -146,6 +146,17 @@ export function isCollected(order: OrderRecord): boolean {
   return (
     isPickup(order) && !awaitsPickup(order) && listShipments(order).some(({ collectedAt }) => collectedAt)
   )
+}
+
+/** Returns how many units of each line the customer has collected. A return does not lower it. */
+export function countCollected(order: OrderRecord): number[] {
+  const collected = listShipments(order).flatMap(({ collectedAt, lines }) => (collectedAt ? lines : []))
+  return sumByLine(order, collected)
+}
+
+/** Returns whether the customer has collected goods, and others are ready for pickup. */
+export function isPartlyCollected(order: OrderRecord): boolean {
+  return awaitsPickup(order) && countCollected(order).some((units) => units > 0)
 }
 
 /** Returns whether an order has a parcel that goes to its address. */

@@ -1,12 +1,13 @@
 /** A pickup is made ready and then collected, and stays apart from the parcels. */
 
-import { expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { configure, shippingRate } from '#test/fixtures/checkout.ts'
 import { asAdmin, fetchFrom } from '#test/fixtures/shop.ts'
 import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
-import { mailingShop, order, readMails } from '#test/http/shop/mail/mailbox.ts'
+import { contact, mailingShop, order, readMails } from '#test/http/shop/mail/mailbox.ts'
 import { hire } from '#test/http/staff.ts'
+import type { OrderId, Sku } from '#util/ids.ts'
 
 const store = 'Store in Troy'
 
@@ -88,6 +89,52 @@ test('the admin lists and counts pickups to prepare apart from the parcels, and 
   )
   expect(await listNumbers('/admin')).toEqual([parcel.number])
   expect((await clerk.get('/admin')).text).toContain('pickups to prepare')
+})
+
+describe('a refund with the form’s defaults', () => {
+  /** Returns a paid pickup of a lamp and a shirt, and a function that refunds the unit of one line. */
+  async function startPaid() {
+    const { app, call, collect } = await start()
+    const clerk = await AdminClient.at(app)
+    const skus = ['LAMP', 'SHIRT-S']
+    const variants = skus.map((sku) => app.node.catalog.variantsBySku(sku as Sku, 1)[0]!.id)
+    await app.node.stock.update(variants.map((variant) => ({ variant, quantity: 5 })))
+    const lines = skus.map((sku) => ({ sku, quantity: 1 }))
+    const headers = { ...asAdmin, 'idempotency-key': 'pickup' }
+    const created = await call('orders', { headers, json: { lines, contact, shippingMethod: store } })
+    const id = created.json['id'] as OrderId
+    const pickup = await app.node.orders.change(id, { to: 'paid', reference: 'paid' })
+    const ready = (line: number) =>
+      app.node.orders.change(id, { to: 'shipped', reference: `${line}`, lines: [{ line, quantity: 1 }] })
+    const refund = async (line: number) => {
+      const path = `/admin/orders/${id}/refund`
+      const form = { ...readFormFields((await clerk.get(path)).text, 'refund'), [`quantity-${line}`]: '1' }
+      const confirm = /name="confirm" value="(.*?)"/.exec((await clerk.post(path, form)).text)![1]!
+      for (const _click of [1, 2])
+        expect((await clerk.post(path, { ...form, confirm, reference: `back ${line}` })).status).toBe(303)
+      const { order } = await app.node.orders.get(id)
+      const stock = app.host.stores.shop.stock.get(order.lines[line]!.variant)!.quantity
+      return { stock, isAwaited: order.awaitsReturn === true }
+    }
+    return { ready, collect: () => collect(pickup), refund }
+  }
+
+  test('restocks a pickup that is ready in part or in full, and awaits no return', async () => {
+    for (const readyLines of [[0], [0, 1]]) {
+      const { ready, refund } = await startPaid()
+      for (const line of readyLines) await ready(line)
+      for (const line of [0, 1]) expect(await refund(line)).toEqual({ stock: 5, isAwaited: false })
+    }
+  })
+
+  test('restocks the item at the counter, and awaits the item that was collected', async () => {
+    const { ready, collect, refund } = await startPaid()
+    await ready(0)
+    await collect()
+    await ready(1)
+    expect(await refund(1)).toEqual({ stock: 5, isAwaited: false })
+    expect(await refund(0)).toEqual({ stock: 4, isAwaited: true })
+  })
 })
 
 test('the pick list has each store’s pickups after the parcels', async () => {

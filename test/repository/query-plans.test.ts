@@ -96,6 +96,7 @@ async function runBuiltStatements(shop: ShopDatabase): Promise<void> {
     { pickup: 'none' },
     { open: 'shipped-unpaid' },
     { open: 'awaiting-return' },
+    { undeliverable: true },
     { number: 'S-1' },
     { q: '1' },
     { discount: 'A' },

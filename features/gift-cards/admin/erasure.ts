@@ -17,7 +17,7 @@ export const unspentCardsWarning = erasureWarnings.fill({
     const cards = items
       .filter(({ balance }) => balance > 0)
       .map((card) => [
-        textLink(cardHref(card.id), nameCard(card)),
+        textLink(cardHref(card.id), card.origin === 'credited' ? t('Store credit') : nameCard(card)),
         ` · ${shop.i18n.money(card.balance, card.currency)}`,
       ])
     if (cards.length === 0 && next === null) return ''

@@ -139,9 +139,9 @@ function listRefusals(shop: AppContext, { refused, sales }: Dashboard): Html[] {
   return count > refused.length ? [...items, problemItem('/admin/orders?status=refused', all)] : items
 }
 
-/** Lists the orders that need a refund, that are unresolved, and that await a return. */
+/** Lists the orders that need a refund, that are unresolved or undeliverable, and that await a return. */
 function listOrderProblems({ sales, gateways }: Dashboard): Html[] {
-  const { refundDue = 0, unresolved = 0, awaitingReturn = 0 } = sales?.summary ?? {}
+  const { refundDue = 0, unresolved = 0, undeliverable = 0, awaitingReturn = 0 } = sales?.summary ?? {}
   const item = (count: number, query: string, text: string): Html[] => {
     const orders = textLink(`/admin/orders?status=&${query}`, formatOrders(count))
     return count > 0 ? [html`<li>${tHtml(text, { orders, count })}</li>`] : []
@@ -151,6 +151,13 @@ function listOrderProblems({ sales, gateways }: Dashboard): Html[] {
       refundDue - (gateways.backlog?.refundedSoon ?? 0),
       'payment=refund-due',
       msg('{orders} {count, plural, one {needs} other {need}} a refund'),
+    ),
+    ...item(
+      undeliverable,
+      'undeliverable=true',
+      msg(
+        '{orders} {count, plural, one {waits} other {wait}} for a download that was deleted. Refund or cancel it',
+      ),
     ),
     ...item(
       unresolved,

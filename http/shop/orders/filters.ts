@@ -33,9 +33,14 @@ export const orderFilterQuery = z.object({
         '`shipped-unpaid` has shipped orders with an amount due, and `unresolved` the shipped, ' +
         'canceled and refunded ones that are disputed or overshipped, or have a repayment due or a ' +
         'possible duplicate. `awaiting-return` has the orders with `awaitedReturns`, and `last-units` ' +
-        'the unpaid orders of shoppers that hold units of a sold-out variant, with or without `holds`',
+        'the unpaid orders of shoppers that hold units of a sold-out variant, with or without `holds`. ' +
+        '`to-ship` leaves out an order that only waits for a download',
     ),
   review: z.literal('true').optional().describe('Only the orders that await review after a restore'),
+  undeliverable: z
+    .literal('true')
+    .optional()
+    .describe('Only the open orders with a pre-ordered download that was deleted'),
   user: idSchema(parseUserId).optional().openapi({ type: 'string' }),
   email: z
     .string()
@@ -83,7 +88,7 @@ type OrderListParams = Omit<z.output<typeof adminOrdersQuery>, 'local'>
  */
 export function toOrderQuery(
   { i18n }: AppContext,
-  { sort, review, ...query }: OrderListParams,
+  { sort, review, undeliverable, ...query }: OrderListParams,
   staff?: Staff,
 ): OrderPageQuery {
   if (staff && query.discount !== undefined) requirePermission(staff, 'discounts:read')
@@ -92,5 +97,6 @@ export function toOrderQuery(
     ...resolvePeriod(query, i18n.timeZone),
     ...(sort === 'oldest' && { oldest: true }),
     ...(review && { review: true }),
+    ...(undeliverable && { undeliverable: true }),
   }
 }

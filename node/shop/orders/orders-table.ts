@@ -28,7 +28,15 @@ import { hasNoAccount, readFirstSlice } from './reads/order-pages.ts'
 import type { CommittedPage, OrderPageQuery } from './requests.ts'
 import { ReviewTable } from './review/review-table.ts'
 import { OrderIndex } from './search/order-index.ts'
-import { contactEmail, formerLocale, parseOrder, toOrder, valueOf, type OrderRow } from './stored-order.ts'
+import {
+  contactEmail,
+  formerLocale,
+  mayAwaitDownload,
+  parseOrder,
+  toOrder,
+  valueOf,
+  type OrderRow,
+} from './stored-order.ts'
 
 /**
  * The events about an order. Their subject is its id, and their subject version is its revision: the length
@@ -377,8 +385,7 @@ export class OrderTable extends Table {
 
   /** Returns the open orders that may have a pre-ordered download. */
   listPreordered(): OrderId[] {
-    const sql = `SELECT id FROM orders INDEXED BY open_preorders WHERE status IN ('placed', 'paid')
-      AND instr(json, '"releaseDate"') AND instr(json, '"requiresShipping":false')`
+    const sql = `SELECT id FROM orders INDEXED BY open_preorders WHERE ${mayAwaitDownload}`
     return this.connection.column<OrderId>(sql)
   }
 

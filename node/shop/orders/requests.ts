@@ -29,7 +29,7 @@ export type OrderPage = CommittedPage & { stale: boolean }
  * - `on-hold`: open orders with a hold.
  * - `unpaid` and `paid`: the other open orders, by their balance.
  * - `awaiting-payment`: unpaid orders that must be paid before they ship.
- * - `to-ship`: open orders that are neither on hold nor awaiting payment.
+ * - `to-ship`: open orders that are neither on hold nor awaiting payment, and wait for more than a download.
  * - `shipped-unpaid`: orders that have shipped, but are not fully paid.
  * - `unresolved`: orders that are no longer open, but are disputed or overshipped, or have a repayment due or
  *   a possible duplicate.
@@ -71,6 +71,8 @@ export const orderPageQuerySchema = z.object({
   open: openOrdersSchema.optional(),
   /** Only the orders that are listed for review after a restore or recovery. */
   review: z.literal(true).optional(),
+  /** Only the open orders with a pre-ordered download that was deleted. It needs feature level 5. */
+  undeliverable: z.literal(true).optional(),
   /** Exact match on the order number. */
   number: text().max(40).optional(),
   /** The code of a discount code or of a promotion that the order has. */

@@ -125,6 +125,10 @@ export const hasDiscount = `instr(orders.json, ?)
 export const waitsForShopper = `coalesce(orders.json ->> 'payment', orders.json ->> 'packedAt') IS NULL
   AND (orders.json ->> 'isPaymentProcessing' IS NULL OR orders.json ->> 'isShopperActionNeeded')`
 
+/** A SQL condition for the open orders that may have a pre-ordered download. The index `open_preorders` has them. */
+export const mayAwaitDownload = `status IN ('placed', 'paid')
+  AND instr(json, '"releaseDate"') AND instr(json, '"requiresShipping":false')`
+
 /** Returns the SQL for a field of an order's shipping method. */
 export function methodField(field: 'name' | 'pickup'): string {
   return `orders.json ->> '$.quote.shippingMethod.${field}'`

@@ -7,7 +7,7 @@ import type { OrderSummary } from '#node/shop/orders/reads/summary-schemas.ts'
  */
 export function countOrders({ orders }: NodeApi): Promise<OrderSummary> {
   // Only the counts are needed, so ask for the sales from the year 9999 on. There are none to add up, which
-  // makes the query cheap: it only counts the entries of indexes.
+  // makes the query cheap: it counts the entries of indexes, and reads only the pre-orders of downloads.
   return orders.summary({ from: '9999' })
 }
 

@@ -81,6 +81,7 @@ const filterNames = [
   'sort',
   'shippingMethod',
   'pickup',
+  'undeliverable',
 ]
 const pageLength = 50
 
@@ -92,6 +93,7 @@ type Count =
   | 'refundDue'
   | 'unresolved'
   | 'awaitingReturn'
+  | 'undeliverable'
 type StatusTab = {
   readonly label: string
   readonly list: FormValues
@@ -117,6 +119,7 @@ const statusTabs: readonly StatusTab[] = [
   { label: msg('Refund due'), list: { payment: 'refund-due' }, count: 'refundDue' },
   { label: msg('Unresolved'), list: { open: 'unresolved' }, count: 'unresolved' },
   { label: msg('Awaiting return'), list: { open: 'awaiting-return' }, count: 'awaitingReturn' },
+  { label: msg('Undeliverable'), list: { undeliverable: 'true' }, count: 'undeliverable' },
   { label: msg('Shipped'), list: { status: 'shipped' }, isPermanent: true },
   { label: msg('All'), list: {}, isPermanent: true },
   { label: msg('Ready for pickup'), list: { pickup: 'ready' } },
@@ -128,8 +131,8 @@ const statusTabs: readonly StatusTab[] = [
 ]
 
 /** The query parameters that the order list's tabs set. */
-const tabParams = ['status', 'payment', 'open', 'pickup'] as const
-const noTab = { status: '', payment: '', open: '', pickup: '' }
+const tabParams = ['status', 'payment', 'open', 'pickup', 'undeliverable'] as const
+const noTab = { status: '', payment: '', open: '', pickup: '', undeliverable: '' }
 
 /** Keeps the pickups out of the tab “To ship”. The API's `to-ship` has them. */
 function omitPickups(filter: FormValues): FormValues {
@@ -178,7 +181,18 @@ function tabsHtml(filter: FormValues, counts: Pick<OrderSummary, Count> | null, 
 function filterForm(filter: FormValues, rates: readonly { readonly name: string }[]): Html {
   const sorts = Object.entries({ newest: t('Newest first'), oldest: t('Oldest first') })
   const payments = toChoices({ '': msg('Any payment'), ...paymentLabels })
-  const { status = '', payment, open, user, discount, from, to, shippingMethod = '', pickup } = filter
+  const {
+    status = '',
+    payment,
+    open,
+    user,
+    discount,
+    from,
+    to,
+    shippingMethod = '',
+    pickup,
+    undeliverable,
+  } = filter
   const names = new Set(['', ...rates.map((rate) => rate.name), shippingMethod])
   const methods = [...names].map((name) => [name, name || t('All')] as const)
   const isNarrowed =
@@ -192,7 +206,11 @@ function filterForm(filter: FormValues, rates: readonly { readonly name: string 
     </div>
   </details>`
   return searchForm('/admin/orders', t('Find orders'), [
-    html`<input type="hidden" name="status" value="${status}" />${hidden({ open, user, discount, pickup })}`,
+    html`<input
+        type="hidden"
+        name="status"
+        value="${status}"
+      />${hidden({ open, user, discount, pickup, undeliverable })}`,
     searchInput(filter['q'], { placeholder: t('Name, email, product, order or tracking number') }),
     more,
   ])
@@ -235,11 +253,17 @@ const bulkActions = {
 } satisfies Record<string, readonly [string, Permission, string, Html?]>
 
 /** Returns the bulk actions that can succeed in a tab, the most likely first. */
-function listActions({ status = '', payment, open }: FormValues): (keyof typeof bulkActions)[] {
+function listActions({
+  status = '',
+  payment,
+  open,
+  undeliverable,
+}: FormValues): (keyof typeof bulkActions)[] {
   if (open === 'awaiting-payment' || open === 'unpaid' || open === 'last-units')
     return ['paid', 'cancel', 'invoices', 'slips', 'delete']
   if (open === 'shipped-unpaid') return ['paid', 'invoices', 'slips']
   if (open === 'on-hold') return ['cancel', 'paid', 'invoices', 'delete']
+  if (undeliverable) return ['cancel', 'invoices']
   if (open === 'awaiting-return') return ['invoices']
   if (status === 'cancelled' || status === 'refused') return ['delete']
   if (status === 'shipped') return ['invoices', 'slips']

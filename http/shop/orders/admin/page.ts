@@ -91,7 +91,14 @@ import { holdCards, packingNotice } from './holds.ts'
 import { disputedAdvice, paymentCard } from './payment.ts'
 import { refundLinks } from './refund.ts'
 import { returnCards } from './returns.ts'
-import { parcelLeftCard, selectInStock, shipCard, shipmentCards, pickupCard } from './shipments.ts'
+import {
+  parcelLeftCard,
+  selectInStock,
+  shipCard,
+  shipmentCards,
+  pickupCard,
+  undeliverableNotice,
+} from './shipments.ts'
 
 /** Renders the price changes that caused an order to be refused, if any. */
 function changesTable({ i18n, node }: AppContext, { changes = [], currency }: OrderRecord): Html | '' {
@@ -317,7 +324,7 @@ async function orderView(visit: AdminVisit, given?: FormValues, failure: Failure
       ${headActions(visit, shown, actions, state)}
     </header>
     ${staleNotice(found)} ${alert(message)} ${notices} ${packingNotice(shop, order)} ${refusalNotice(order)}
-    ${erasureNotice(order)}
+    ${undeliverableNotice(shop, order)} ${erasureNotice(order)}
     <div class="columns order-page">
       <div>
         <div class="first">

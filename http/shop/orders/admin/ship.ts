@@ -11,9 +11,10 @@ import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { carrierNames, findCarrier, splitTracking, toTracking } from '#http/shop/orders/carriers.ts'
 import { shipmentFields } from '#http/shop/orders/schemas.ts'
-import { awaitsRelease, isReadyToShip } from '#http/shop/orders/shipping/ready.ts'
+import { awaitsRelease, isReadyToShip, listDeletedDownloads } from '#http/shop/orders/shipping/ready.ts'
 import { isOpenStatus, isSale } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
+import { listUnshippedLines } from '#node/shop/orders/shipments/fulfillment.ts'
 import { listShipments } from '#node/shop/orders/shipments/shipments.ts'
 import type { Tracking } from '#node/shop/orders/shipments/tracking.ts'
 import { descending } from '#util/comparators.ts'
@@ -126,7 +127,10 @@ function parcelsView(selection: OrderSelection, message: string | null): View {
 
 async function ship({ shop, staff, form }: OrderSelection, order: OrderRecord): Promise<void> {
   const { id } = order
-  const isEarly = awaitsRelease(shop, order)
+  // Without a parcel, shipping would complete the order, and so claim that its deleted download was delivered.
+  const isUndeliverable =
+    listDeletedDownloads(shop, order).length > 0 && listUnshippedLines(order).length === 0
+  const isEarly = isUndeliverable || awaitsRelease(shop, order)
   const obstacle = t('{reason}. To ship it anyway, open the order.', {
     reason: isEarly ? t('Pre-order') : (explainNotPacked(order) ?? t('Not paid yet')),
   })

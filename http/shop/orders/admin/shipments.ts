@@ -33,7 +33,7 @@ import { t, tHtml } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { lineMetadataHtml } from '#http/shop/orders/metadata.ts'
 import { canChange } from '#http/shop/orders/permissions.ts'
-import { getCurrentSku, isReadyToShip } from '#http/shop/orders/shipping/ready.ts'
+import { getCurrentSku, isReadyToShip, listDeletedDownloads } from '#http/shop/orders/shipping/ready.ts'
 import { requestedUnits } from '#http/shop/orders/slots.ts'
 import { isInReview, hasHold } from '#node/shop/orders/ledger/holds.ts'
 import { isOpenStatus, isSale, getAmountDue } from '#node/shop/orders/ledger/ledger.ts'
@@ -202,6 +202,20 @@ export function nameAction(order: OrderRecord, isEarly: boolean): string {
   return isEarly ? t('Ship without payment') : t('Ship')
 }
 
+/** Renders a warning if an order waits for a download that was deleted. */
+export function undeliverableNotice(shop: AppContext, order: OrderRecord): Html | '' {
+  const titles = listDeletedDownloads(shop, order)
+    .map(({ title }) => title)
+    .join(', ')
+  if (titles === '') return ''
+  return warningNotice(
+    t(
+      '{titles} can’t be delivered, because the product or variant was deleted. Refund or cancel it, or restore the product.',
+      { titles },
+    ),
+  )
+}
+
 /**
  * Renders the form that completes an open order with nothing to ship, for a merchant who provides a service
  * before it is paid or released.
@@ -212,7 +226,11 @@ function completionCard(shop: AppContext, order: OrderRecord): Html {
       ? [t('Complete without waiting'), t('The order is completed once it is paid and released.')]
       : [t('Complete without payment'), t('The order is completed once it is paid.')]
   const form = stepForm(shop, order, 'shipped', secondaryButton(label))
-  return section(t('Nothing to ship'), disclosure(t('Complete it now'), form), advice)
+  const hint =
+    listDeletedDownloads(shop, order).length > 0
+      ? t('Complete the order only if you have delivered the item another way.')
+      : advice
+  return section(t('Nothing to ship'), disclosure(t('Complete it now'), form), hint)
 }
 
 /** Renders an order's shipping method, and the cash that its next parcel collects. */

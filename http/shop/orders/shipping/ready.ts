@@ -8,6 +8,7 @@ import { isOpenStatus } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderPage } from '#node/shop/orders/requests.ts'
 import {
+  listUndeliverable,
   listUndeliveredLines,
   listUnshippedLines,
   isPickup,
@@ -39,6 +40,11 @@ export function awaitsRelease({ node }: AppContext, order: OrderRecord): boolean
   const lines = listUndeliveredLines(order)
   node.catalog.lines.preload(lines)
   return lines.some(({ variant }) => node.orders.findRelease(variant))
+}
+
+/** Returns an open order's pre-ordered downloads that today's catalog no longer has. */
+export function listDeletedDownloads({ node }: AppContext, order: OrderRecord): OrderRecord['lines'] {
+  return listUndeliverable(order, (variant) => node.catalog.variant(variant) !== null)
 }
 
 /**

@@ -5,7 +5,7 @@ import { command, succeeded } from '#node/core/module.ts'
 import { isUnpaid } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderContext, OrderRows } from '#node/shop/orders/orders-table.ts'
-import { isReadyToComplete } from '#node/shop/orders/shipments/fulfillment.ts'
+import { isReadyToComplete, listUndeliverable } from '#node/shop/orders/shipments/fulfillment.ts'
 import { minuteMs } from '#util/durations.ts'
 import { orderIdSchema } from '#util/id-schemas.ts'
 import { repeatingTask, yieldToEventLoop } from '#util/timing.ts'
@@ -16,8 +16,9 @@ import { appendEntry } from './related-orders.ts'
  * Returns whether an order waits for nothing but a release. It checks the payment itself, because
  * `isReadyToComplete` doesn't for an order that has a shipment.
  */
-function isReady(order: OrderRecord | null): order is OrderRecord {
-  return order !== null && !order.holds && !isUnpaid(order) && isReadyToComplete(order)
+function isReady({ variants }: OrderRows, order: OrderRecord | null): order is OrderRecord {
+  if (order === null || order.holds || isUnpaid(order) || !isReadyToComplete(order)) return false
+  return listUndeliverable(order, (variant) => Boolean(variants.get(variant))).length === 0
 }
 
 /** Completes an order that has only waited for a release. The proposer has checked the day. Idempotent. */
@@ -28,7 +29,7 @@ export const completeOrder = command('order.complete', {
     const order = rows.orders.get(id)
     return succeeded(
       null,
-      isReady(order)
+      isReady(rows, order)
         ? appendEntry(rows, order, bySystem('shipped', position.atMs), position).effect
         : undefined,
     )
@@ -46,7 +47,7 @@ export function completeReleased(
       await yieldToEventLoop(clock)
       await failedItems.attemptAsync(`order.complete: ${id}`, async () => {
         const order = shop.orders.get(id)
-        if (isReady(order) && !awaitsDownload(order)) await log.submit(completeOrder, { id })
+        if (isReady(shop, order) && !awaitsDownload(order)) await log.submit(completeOrder, { id })
       })
     }
   }

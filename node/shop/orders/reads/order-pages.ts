@@ -31,6 +31,7 @@ import {
 } from '#node/shop/orders/stored-order.ts'
 import { foldEmail } from '#util/email.ts'
 import type { LogIndex } from '#util/ids.ts'
+import { awaitsOnlyDownload, hasNothingToShip, listUndeliverableOrders } from './downloads.ts'
 import { listLastUnitOrders } from './last-units.ts'
 
 /**
@@ -119,7 +120,8 @@ function toOpenFilter(
     'on-hold': ['held'],
   }[open]
   const expression = `${arePickups ? isOpenPickup : isOpen} AND ${dueMethod}`
-  const check = `${expression} IN (${keys.map(() => '?').join(', ')})`
+  const hasKey = `${expression} IN (${keys.map(() => '?').join(', ')})`
+  const check = open === 'to-ship' ? `${hasKey} AND NOT ${awaitsOnlyDownload}` : hasKey
   return { index: arePickups ? 'open_pickups' : 'open_orders', expression, keys, check, values: keys }
 }
 
@@ -192,7 +194,7 @@ function toScanFilter(check: string, ...values: Value[]): Filter {
   return { index: null, expression: '1', keys: [1], check, values }
 }
 
-/** Returns the filters of a query, other than its period and its search text. */
+/** Returns the filters of a query, other than its period, its search text and `undeliverable`. */
 function toFilters(reader: Reader, query: FilterQuery): Filter[] {
   const { number, user, email, open, payment, status, discount, shippingMethod, pickup } = query
   const filters: Filter[] = []
@@ -358,7 +360,8 @@ function selectMatches(
   const checks = [isListed, ...filters.map((filter) => filter.check)].join(' AND ')
   const sql = `SELECT log_index FROM (SELECT value AS log_index FROM json_each(?))
     CROSS JOIN orders USING (log_index) WHERE ${checks} LIMIT ?`
-  return reader.numbers(sql, JSON.stringify(candidates), ...filters.flatMap(({ values }) => values), limit)
+  const values = filters.flatMap((filter) => filter.values)
+  return reader.filter(hasNothingToShip, sql, JSON.stringify(candidates), ...values, limit)
 }
 
 function readRow(reader: Reader, index: LogIndex): OrderRow {
@@ -395,6 +398,7 @@ function findStart({ q, cursor }: Query): Position {
  */
 function* readMatches(reader: Reader, query: Query, search: OrderSearch | null): Steps<CommittedPage> {
   const filters = toFilters(reader, query)
+  if (query.undeliverable) filters.push(toListFilter(yield* listUndeliverableOrders(reader)))
   if (search?.named) filters.unshift(toListFilter(search.named))
   // If the search text is an order's number, list that order first. Thousands of other orders may contain the
   // same digits somewhere.
@@ -441,9 +445,17 @@ export function readFirstSlice(reader: Reader, query: Query): CommittedPage {
   return (steps.next().value ?? steps.next(true).value) as CommittedPage
 }
 
-/** Counts the orders that match one filter, by its index alone. Call it only from a report. */
-export function countOrders(reader: Reader, query: Pick<FilterQuery, 'open' | 'payment' | 'pickup'>): number {
+/**
+ * Counts the orders that match one filter, by its index alone, less those with the log indexes in `except`. Call
+ * it only from a report.
+ */
+export function countOrders(
+  reader: Reader,
+  query: Pick<FilterQuery, 'open' | 'payment' | 'pickup'>,
+  except: readonly LogIndex[] = [],
+): number {
   const [{ index, expression, keys }] = toFilters(reader, query) as [Filter]
-  const sql = `SELECT count(*) FROM orders INDEXED BY ${index} WHERE ${expression} = ?`
-  return sum(keys.flatMap((key) => reader.numbers(sql, key)))
+  const sql = `SELECT count(*) FROM orders INDEXED BY ${index} WHERE ${expression} = ?
+    AND +log_index NOT IN (SELECT value FROM json_each(?))`
+  return sum(keys.flatMap((key) => reader.numbers(sql, key, JSON.stringify(except))))
 }

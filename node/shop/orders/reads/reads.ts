@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import type { OrderIntent } from '#crdt/types.ts'
 import { readQuorum } from '#node/core/homes/selection.ts'
+import { unsupported } from '#node/core/log/commands.ts'
 import { formatInstant } from '#node/core/log/outcome.ts'
 import type { QueryOptions } from '#node/core/log/reads.ts'
 import { query } from '#node/core/module.ts'
@@ -64,9 +65,11 @@ const summaryQuery = query('order-summary', {
  * Returns whether a query is for one user's orders or one number, and needs no order to be parsed to filter
  * it.
  */
-function isLookup({ user, number, payment, open, review, discount, q, from, to }: OrderPageQuery): boolean {
+function isLookup(query: OrderPageQuery): boolean {
+  const { user, number, payment, open, review, undeliverable, discount, q, from, to } = query
   return (
-    (user ?? number) !== undefined && (payment ?? open ?? review ?? discount ?? q ?? from ?? to) === undefined
+    (user ?? number) !== undefined &&
+    (payment ?? open ?? review ?? undeliverable ?? discount ?? q ?? from ?? to) === undefined
   )
 }
 
@@ -131,6 +134,8 @@ export class OrderReads {
 
   async list(query: OrderPageQuery): Promise<OrderPage> {
     const { user, status, payment, open, limit, cursor, number, q, from, to } = query
+    if (query.undeliverable && !this.#context.log.supports({ level: 5 }))
+      throw unsupported({ kind: 'the filter undeliverable' })
     const isPlain = [
       query.shippingMethod,
       query.pickup,
@@ -138,6 +143,7 @@ export class OrderReads {
       open,
       query.email,
       query.review,
+      query.undeliverable,
       query.discount,
       cursor,
       number,
@@ -184,7 +190,10 @@ export class OrderReads {
   /** Returns the sales summary by a stale read from a voter. */
   async summary(request: SummaryQuery): Promise<OrderSummary> {
     const options = { isLinearizable: false, timeoutMs: linearizableTimeoutMs, isReport: true }
-    return await this.#context.log.query(summaryQuery, request, options)
+    const { log } = this.#context
+    const summary = await log.query(summaryQuery, request, options)
+    // The count links to a list that an older voter can't read.
+    return log.supports({ level: 5 }) ? summary : { ...summary, undeliverable: undefined }
   }
 
   /**

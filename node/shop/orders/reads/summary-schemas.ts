@@ -33,6 +33,8 @@ export const orderSummarySchema = z.object({
   refundDue: z.int(),
   /** The number of orders in the list `awaiting-return`. */
   awaitingReturn: z.int(),
+  /** The number of orders in the list `undeliverable`. A voter of an earlier release omits it. */
+  undeliverable: z.int().optional(),
   hours: z.array(orderHourSchema),
 })
 /** Sales per hour, and counts of the orders that need attention. */

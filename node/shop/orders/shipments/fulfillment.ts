@@ -5,17 +5,22 @@ import { hasHold } from '#node/shop/orders/ledger/holds.ts'
 import { isOpenStatus, isUnpaid, isSale } from '#node/shop/orders/ledger/ledger.ts'
 import { countFulfillable, listShippedLines, countReturnable } from '#node/shop/orders/ledger/units.ts'
 import type { OrderRecord, OrderLine } from '#node/shop/orders/order.ts'
-import type { OrderRows } from '#node/shop/orders/orders-table.ts'
+import type { QuoteRows } from '#node/shop/quotes/pricing-table.ts'
+import type { StockRows } from '#node/shop/stock/stock-table.ts'
 import { countBackordered } from '#node/shop/stock/stock.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
+import type { VariantId } from '#util/ids.ts'
 import { countShipped, hasShipment, listShipments, sumByLine, type LineUnits } from './shipments.ts'
+
+/** The tables that say how and when a variant is delivered. */
+type OfferRows = QuoteRows & StockRows
 
 /**
  * Returns the lines with `backordered` set to the units that are not in stock now. If several lines have the
  * same variant, the earlier lines get the stock first. Call this before the order's units are taken from
  * stock.
  */
-export function withBackorders({ availability }: OrderRows, lines: readonly OrderLine[]): OrderLine[] {
+export function withBackorders({ availability }: OfferRows, lines: readonly OrderLine[]): OrderLine[] {
   const taken = new Map<OrderLine['variant'], number>()
   return lines.map(({ backordered: _before, ...line }) => {
     if (!isPhysical(line)) return line
@@ -31,7 +36,7 @@ export function withBackorders({ availability }: OrderRows, lines: readonly Orde
 }
 
 /** Returns a line with its `releaseDate` if it is a pre-order, and its `catalogPrice` if it is a gift. */
-function withCatalogFacts(tables: OrderRows, line: OrderLine, today: string): OrderLine {
+function withCatalogFacts(tables: OfferRows, line: OrderLine, today: string): OrderLine {
   const releaseDate = findRelease(tables.pricing.releaseDate(line.variant), () => today)
   const catalogPrice = line.isGift && tables.variants.get(line.variant)?.price
   const isAdded = releaseDate ?? catalogPrice
@@ -44,7 +49,7 @@ function withCatalogFacts(tables: OrderRows, line: OrderLine, today: string): Or
  * `today` comes from `readToday`. Without it, no release date is promised.
  */
 export function planFulfillment(
-  tables: OrderRows,
+  tables: OfferRows,
   plain: readonly OrderLine[],
   today = '9999',
 ): Pick<OrderRecord, 'lines' | 'requiresShipping'> {
@@ -94,13 +99,19 @@ export function listPreorderedDownloads(order: OrderRecord): OrderLine[] {
   )
 }
 
+/** Returns an open order's pre-ordered downloads whose variants were deleted, so that they can't be delivered. */
+export function listUndeliverable(order: OrderRecord, exists: (variant: VariantId) => boolean): OrderLine[] {
+  return listPreorderedDownloads(order).filter(({ variant }) => !exists(variant))
+}
+
 /**
- * Returns whether an open order has a pre-ordered download that the catalog has yet to release. Deleting a
- * variant does not release it, so the date that the order was promised then applies.
+ * Returns whether an open order has a pre-ordered download that the catalog has yet to release. A deleted
+ * variant is never released, so its order waits until staff decide.
  */
-export function awaitsDownload({ pricing }: OrderRows, order: OrderRecord, readToday: () => string): boolean {
-  return listPreorderedDownloads(order).some(({ variant, releaseDate }) =>
-    findRelease(pricing.releaseDate(variant, releaseDate), readToday),
+export function awaitsDownload(tables: OfferRows, order: OrderRecord, readToday: () => string): boolean {
+  return listPreorderedDownloads(order).some(
+    ({ variant }) =>
+      !tables.variants.get(variant) || findRelease(tables.pricing.releaseDate(variant), readToday),
   )
 }
 

@@ -102,7 +102,7 @@ describe('a refund with the form’s defaults', () => {
     const lines = skus.map((sku) => ({ sku, quantity: 1 }))
     const headers = { ...asAdmin, 'idempotency-key': 'pickup' }
     const created = await call('orders', { headers, json: { lines, contact, shippingMethod: store } })
-    const id = created.json['id'] as OrderId
+    const id = String(created.json['id']) as OrderId
     const pickup = await app.node.orders.change(id, { to: 'paid', reference: 'paid' })
     const ready = (line: number) =>
       app.node.orders.change(id, { to: 'shipped', reference: `${line}`, lines: [{ line, quantity: 1 }] })

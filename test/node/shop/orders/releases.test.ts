@@ -1,10 +1,12 @@
 /** The order of a pre-ordered download is completed at the release, and not at its payment. */
 
 import { expect, test } from 'vitest'
+import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
+import { completeOrder } from '#node/shop/orders/changes/releases.ts'
 import { stockedCluster } from '#test/fixtures/simulated-cluster.ts'
-import { merge, remove } from '#test/fixtures/stores.ts'
+import { merge, remove, replace, variant } from '#test/fixtures/stores.ts'
 import { dayMs, minuteMs } from '#util/durations.ts'
-import type { Sku } from '#util/ids.ts'
+import type { OrderId, Sku } from '#util/ids.ts'
 
 test('paid and free downloads wait for the catalog’s current date, and an unpaid one also for its payment', async () => {
   const cluster = await stockedCluster(1)
@@ -46,23 +48,96 @@ test('paid and free downloads wait for the catalog’s current date, and an unpa
   expect(readStatuses()['unpaid']).toBe('shipped')
 })
 
-test('the order of a deleted download waits for the date that it was promised', async () => {
+/** Returns a shop with an album of a disc and a file, which is released tomorrow, and its paid pre-orders. */
+async function sellAlbum() {
   const cluster = await stockedCluster(1)
   const { api, stores } = cluster.host('n1')
-  const [sku, price] = ['FILE' as Sku, { amount: 0, currency: 'USD' }]
-  const variants = [{ sku, title: 'File', price, requiresShipping: false, releaseDate: '2026-01-02' }]
-  await cluster.changeCatalog(merge('file', { title: 'File', status: 'active', variants }))
-  const user = cluster.guest()
-  await cluster.run(api.carts.change(user, { kind: 'add', sku, quantity: 1 }))
-  const { id } = (await cluster.run(api.orders.place(user, { key: 'key', hash: '*' }))).order
+  const price = { amount: 500, currency: 'USD' }
+  const disc = { sku: 'DISC' as Sku, title: 'Disc', price }
+  const file = {
+    sku: 'FILE' as Sku,
+    title: 'File',
+    price,
+    requiresShipping: false,
+    releaseDate: '2026-01-02',
+  }
+  await cluster.changeCatalog(merge('disc', { title: 'Disc', status: 'active', variants: [disc] }))
+  await cluster.changeCatalog(merge('file', { title: 'File', status: 'active', variants: [file] }))
+  const change = (id: OrderId, body: OrderChange) => cluster.run(api.orders.change(id, body))
+  const preorder = async (...skus: string[]) => {
+    const user = cluster.guest()
+    for (const sku of skus)
+      await cluster.run(api.carts.change(user, { kind: 'add', sku: sku as Sku, quantity: 1 }))
+    const { id } = (await cluster.run(api.orders.place(user, { key: 'key', hash: '*' }))).order
+    await change(id, { to: 'paid', reference: id })
+    return id
+  }
+  const credit = (id: OrderId, sku: string) => {
+    const line = stores.shop.orders.read(id).lines.findIndex((one) => one.sku === sku)
+    return change(id, { to: 'refunded', reference: sku, lines: [{ line, quantity: 1 }] })
+  }
+  /** Returns the orders of a list, after checking that the dashboard counts as many. */
+  const list = async (open: 'to-ship' | 'undeliverable') => {
+    const filter = open === 'to-ship' ? { open } : { undeliverable: true as const }
+    const { items } = await cluster.run(api.orders.list({ ...filter, oldest: true, limit: 10 }))
+    const { toShip, undeliverable } = await cluster.run(api.orders.summary({ from: '9999' }))
+    expect(items).toHaveLength(open === 'to-ship' ? toShip : undeliverable!)
+    return items.map(({ id }) => id)
+  }
+  const readStatus = (id: OrderId) => stores.shop.orders.read(id).status
+  return { cluster, change, preorder, credit, list, readStatus }
+}
 
+test('an order that only waits for a download is not to ship', async () => {
+  const { change, preorder, credit, list } = await sellAlbum()
+  await preorder('FILE')
+  const [shipped, credited] = [await preorder('DISC', 'FILE'), await preorder('DISC', 'FILE')]
+  expect(await list('to-ship')).toEqual([shipped, credited])
+  await change(shipped, { to: 'shipped' })
+  await credit(credited, 'DISC')
+  expect(await list('to-ship')).toEqual([])
+  await change(shipped, { to: 'shipment-cancelled', shipmentNumber: 1 })
+  expect(await list('to-ship')).toEqual([shipped])
+})
+
+test('neither the release nor the last parcel completes the order of a deleted download, which is listed until staff decide', async () => {
+  const { cluster, change, preorder, credit, list, readStatus } = await sellAlbum()
+  const ids = [await preorder('FILE'), await preorder('DISC', 'FILE'), await preorder('FILE')] as const
+  const [refunded, withDisc, byHand] = ids
+  await cluster.changeCatalog(remove('disc'))
+  expect(await list('undeliverable')).toEqual([])
   await cluster.changeCatalog(remove('file'))
-  await cluster.fastForward(2 * minuteMs)
-  expect(stores.shop.orders.read(id).status).toBe('placed')
+  expect(await list('undeliverable')).toEqual(ids)
 
-  cluster.setClusterTime(dayMs)
+  cluster.setClusterTime(2 * dayMs)
+  await change(withDisc, { to: 'shipped' })
   await cluster.fastForward(2 * minuteMs)
-  expect(stores.shop.orders.read(id).status).toBe('shipped')
+  expect(ids.map(readStatus)).toEqual(['paid', 'paid', 'paid'])
+
+  await credit(refunded, 'FILE')
+  await credit(withDisc, 'FILE')
+  await change(byHand, { to: 'shipped' })
+  expect(ids.map(readStatus)).toEqual(['refunded', 'shipped', 'shipped'])
+  expect(await list('undeliverable')).toEqual([])
+})
+
+test('restoring a deleted download completes its order', async () => {
+  const { cluster, preorder, list, readStatus } = await sellAlbum()
+  const id = await preorder('FILE')
+  const variants = [variant(cluster.host('n1').stores.shop.orders.read(id).lines[0]!.variant)]
+  await cluster.changeCatalog(remove('file'))
+  await cluster.changeCatalog(replace('file', { variants }))
+  expect(await list('undeliverable')).toEqual([])
+  await cluster.fastForward(2 * minuteMs)
+  expect(readStatus(id)).toBe('shipped')
+})
+
+test('a download that is deleted while its completion is proposed does not complete its order', async () => {
+  const { cluster, preorder, readStatus } = await sellAlbum()
+  const id = await preorder('FILE')
+  await cluster.changeCatalog(remove('file'))
+  await cluster.run(cluster.host('n1').parts.log.submit(completeOrder, { id }))
+  expect(readStatus(id)).toBe('paid')
 })
 
 test('the last parcel completes an order only if its download is released', async () => {

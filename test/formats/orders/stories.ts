@@ -94,9 +94,7 @@ export class StoryShop {
       ...(random.chance(0.5) && { discountCode: random.pick(codes) }),
     }
     const placed = random.chance(0.5) ? shop.checkOut(items, terms, contact) : undefined
-    // A shopper's code is refused if it fits none of the items. Staff then create the order without the code.
-    const draft = { ...terms, contact, ...(placed && { discountCode: undefined }) }
-    const id = placed?.status === 'placed' ? placed.id : shop.create(items, draft)
+    const id = placed?.status === 'placed' ? placed.id : this.#create(items, { ...terms, contact })
     if (random.chance(0.05)) {
       const paymentMethod = terms.paymentMethod === 'on-delivery' ? 'bank-transfer' : 'on-delivery'
       shop.voter.run({ kind: 'order.set-payment-method', order: id, paymentMethod })
@@ -106,6 +104,16 @@ export class StoryShop {
     model.add(items)
     models.clear()
     models.set(id, model)
+  }
+
+  /** Creates an order as staff, without its code if that covers none of the items. */
+  #create(items: Items, draft: object): string {
+    try {
+      return this.shop.create(items, draft)
+    } catch (error) {
+      if (!String(error).includes('the code covers none')) throw error
+      return this.shop.create(items, { ...draft, discountCode: undefined })
+    }
   }
 
   #tellStory(): void {

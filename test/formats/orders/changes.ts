@@ -77,6 +77,22 @@ function addOutcome(request: Return) {
   return { ...request, outcome: request.state === 'declined' ? 'declined' : isSettled ? 'settled' : 'closed' }
 }
 
+type Withdrawal = { readonly return?: Return }
+type Line = { readonly unshipped: number; readonly releaseDate?: string; readonly requiresShipping?: false }
+
+function changeWithdrawal(withdrawal: Withdrawal): Withdrawal {
+  return withdrawal.return ? { ...withdrawal, return: addOutcome(withdrawal.return) } : withdrawal
+}
+
+/** Leaves out the orders that have a pre-ordered download, and no unit left for a parcel. */
+function omitDownloads(ids: readonly string[], shop: RecordedShop): string[] {
+  return ids.filter((id) => {
+    const { lines } = findBody(shop, `orders/${id}`) as { lines: Line[] }
+    const hasDownload = lines.some((line) => line.releaseDate && line.requiresShipping === false)
+    return !hasDownload || lines.some(({ unshipped }) => unshipped > 0)
+  })
+}
+
 /** The changes that were made on purpose. */
 export const intendedChanges: readonly Change[] = [
   {
@@ -111,8 +127,22 @@ export const intendedChanges: readonly Change[] = [
   },
   {
     name: 'a return that has ended has an `outcome`',
-    paths: /^withdrawals\?/,
-    apply: (withdrawals: { return?: Return }[]) =>
-      withdrawals.map((one) => (one.return ? { ...one, return: addOutcome(one.return) } : one)),
+    paths: /^(withdrawals|events)\?/,
+    apply: (items: (Withdrawal & { data?: { withdrawal?: Withdrawal } })[]) =>
+      items.map((item) => {
+        const { data } = item
+        if (data?.withdrawal === undefined) return changeWithdrawal(item)
+        return { ...item, data: { ...data, withdrawal: changeWithdrawal(data.withdrawal) } }
+      }),
+  },
+  {
+    name: 'an order that only waits for a download is not among the orders to ship',
+    paths: /&open=to-ship$/,
+    apply: omitDownloads,
+  },
+  {
+    name: 'the pick list does not name an order that only waits for a download as left out',
+    paths: /^shipments\/pick-list$/,
+    apply: (list: { leftOut: string[] }, shop) => ({ ...list, leftOut: omitDownloads(list.leftOut, shop) }),
   },
 ]

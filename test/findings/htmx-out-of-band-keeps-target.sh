@@ -71,9 +71,9 @@ JS
 
 cat >expected.txt <<'OUTPUT'
 2.0.11 /out-of-band innerHTML: target "", other "new"
-4.0.1 /empty innerHTML: target "", other "old"
-4.0.1 /out-of-band innerHTML: target "old", other "new"
-4.0.1 /out-of-band innerHTML swapEmpty:true: target "", other "new"
+4.0.2 /empty innerHTML: target "", other "old"
+4.0.2 /out-of-band innerHTML: target "old", other "new"
+4.0.2 /out-of-band innerHTML swapEmpty:true: target "", other "new"
 OUTPUT
 
 echo "Packages: ${packages[*]}"

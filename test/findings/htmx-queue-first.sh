@@ -84,8 +84,8 @@ JS
 
 cat >expected.txt <<'OUTPUT'
 2.0.11 by default: requested M,XL, selected XL, shown XL, errors 0
-4.0.1 by default: requested M,L, selected XL, shown L, errors 0
-4.0.1 hx-sync="this:queue last": requested M,XL, selected XL, shown XL, errors 0
+4.0.2 by default: requested M,L, selected XL, shown L, errors 0
+4.0.2 hx-sync="this:queue last": requested M,XL, selected XL, shown XL, errors 0
 OUTPUT
 
 echo "Packages: ${packages[*]}"

@@ -6,11 +6,11 @@ import { yamux } from '@libp2p/yamux'
 import { createLibp2p } from 'libp2p'
 import type { MemberId } from '#util/ids.ts'
 import { parseRemoteAddress, toMultiaddr } from './address.ts'
-import { delayWindowUpdates, joinWrites } from './fewer-writes.ts'
 import { gossipService, type RejectionScorer } from './gossip/gossip.ts'
 import type { GossipPeerFilter } from './gossip/peers.ts'
 import type { GossipTrafficCounter } from './gossip/traffic.ts'
 import { toMemberId } from './identity.ts'
+import { joinWrites } from './join-writes.ts'
 import type { PendingConnections } from './pending-connections.ts'
 
 /**
@@ -79,10 +79,6 @@ type Libp2pNodeOptions = {
 /** Creates the libp2p node without starting it, so that handlers and listeners can be registered first. */
 export function createLibp2pNode(options: Libp2pNodeOptions): Promise<Libp2pNode> {
   const { privateKey, listen, announce, rejections, traffic, topics, isRemoved, pendingConnections } = options
-  const createYamux = yamux({
-    maxInboundStreams: inboundStreamsMax,
-    streamOptions: { maxStreamWindowSize: windowSizeBytesMax },
-  })
   return createLibp2p<Services>({
     start: false,
     privateKey,
@@ -93,7 +89,12 @@ export function createLibp2pNode(options: Libp2pNodeOptions): Promise<Libp2pNode
     transports: [tcp({ listenOpts: dualStack })],
     connectionEncrypters: [noise()],
     connectionProtector: joinWrites,
-    streamMuxers: [() => delayWindowUpdates(createYamux())],
+    streamMuxers: [
+      yamux({
+        maxInboundStreams: inboundStreamsMax,
+        streamOptions: { maxStreamWindowSize: windowSizeBytesMax },
+      }),
+    ],
     connectionManager: {
       maxConnections: connectionsMax,
       inboundConnectionThreshold: inboundConnectionsPerSecondMax,

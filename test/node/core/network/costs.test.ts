@@ -80,7 +80,7 @@ test('messages sent in successive event loop iterations share one write to the s
     await yieldToEventLoop(clock)
   }
   await Promise.all(responses)
-  // A batch per iteration would make 200 writes, and four writes per batch would also exceed the limit.
+  // A batch per iteration would make 200 writes, and two writes per batch would also exceed the limit.
   expect(writes.mock.calls.length).toBeLessThan(80)
 })
 

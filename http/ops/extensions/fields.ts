@@ -81,9 +81,6 @@ export const shopperFieldsSchema = z.record(
   ]),
 ) as z.ZodType<ShopperFields>
 
-/** Created only once, because the OpenAPI library never frees a schema that is derived from `emailField`. */
-const comparableEmailSchema = emailField.transform(toComparableEmail)
-
 /**
  * Returns two schemas for a field: one that checks only its type, for reads, and one that also checks its
  * limits, for writes. A field without limits has only the first.
@@ -104,7 +101,7 @@ function toSchemas(field: Field): [typed: z.ZodType, limited?: z.ZodType] {
       return [z.number(), (isWhole ? z.int() : z.number()).min(min).max(max)]
     }
     case 'email':
-      return [z.string(), comparableEmailSchema]
+      return [z.string(), emailField.transform(toComparableEmail)]
     case 'day':
       return [z.iso.date()]
     case 'choice':

@@ -25,8 +25,8 @@ export const giftCardMail: MailRule<ShopEvent<typeof giftCardsModule>> = {
     return {
       ...opening(i18n, name, { shop: branding.brand.name, amount }),
       customer: card.recipient.email,
-      // A card has no code to send once it was used or closed.
-      isObsolete: code === null,
+      // A card has no code to send once it was used or closed, and no balance once its refund was voided.
+      isObsolete: code === null || card.balance === 0,
       blocks: [
         { kind: 'panel', blocks: [...greeting.flatMap(paragraph), { kind: 'facts', rows }] },
         ...paragraph(advice),

@@ -3,6 +3,7 @@
 import { sumBy } from 'es-toolkit/math'
 import { mapValues } from 'es-toolkit/object'
 import { reasonLabels } from '#features/gift-cards/actions.ts'
+import type { MovementSum } from '#features/gift-cards/node/gift-card.ts'
 import { giftCardsOf } from '#features/gift-cards/service.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { msg } from '#http/core/ui/i18n/admin.ts'
@@ -16,6 +17,12 @@ export const debtLabels = {
 
 /** The names of those amounts, in the sequence of a table. */
 export const debtNames = Object.keys(debtLabels) as (keyof typeof debtLabels)[]
+
+/** The amounts to which the rare reasons of a movement count. */
+const countedAs: Partial<Record<MovementSum['reason'], keyof typeof debtLabels>> = {
+  revoked: 'closed',
+  voided: 'corrected',
+}
 
 /** The debt in one currency, in its minor units. */
 export type CardDebt = {
@@ -39,7 +46,7 @@ export async function loadCardDebts(
       currency,
       amounts: mapValues(debtLabels, (_, name) =>
         sumBy(rows, ({ reason, amount }) =>
-          name === 'closing' || name === (reason === 'revoked' ? 'closed' : reason) ? amount : 0,
+          name === 'closing' || name === (countedAs[reason] ?? reason) ? amount : 0,
         ),
       ),
     }),

@@ -58,6 +58,7 @@ export const statusBadge = ({ status }: GiftCard): Html => badge(t(statusLabels[
 const movementLabels: Record<Movement['reason'], string> = {
   ...reasonLabels,
   revoked: msg('card|Purchase reversed'),
+  voided: msg('Refund voided'),
 }
 
 /** Returns the input for the reason of a movement. */

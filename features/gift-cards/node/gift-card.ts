@@ -84,8 +84,11 @@ export const movementSchema = z.object({
   amount: z.int().min(-orderTotalMax).max(orderTotalMax),
   /** The card's balance after the movement. */
   balance: z.int(),
-  /** `revoked` is what a refund or a chargeback of the card's purchase takes off. */
-  reason: z.enum([...originSchema.options, 'spent', 'returned', 'corrected', 'closed', 'revoked']),
+  /**
+   * `revoked` is what a refund or a chargeback of the card's purchase takes off. `voided` takes back a refund
+   * or store credit that staff gave by mistake.
+   */
+  reason: z.enum([...originSchema.options, 'spent', 'returned', 'corrected', 'closed', 'revoked', 'voided']),
   at: text(),
   /** The name of the administrator or API key. */
   by: text().max(60).optional(),

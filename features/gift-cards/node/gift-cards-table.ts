@@ -78,6 +78,13 @@ export class GiftCardTable extends PublishingTable<typeof giftCardEventTypes> {
     return this.connection.oneJson(sql, card, reference)
   }
 
+  /** Returns what a card has lost because it is closed. */
+  sumLost(card: OrderId): number {
+    const sql = `SELECT sum(-(json ->> '$.amount')) FROM gift_card_movements
+      WHERE card = ? AND json ->> '$.reason' = 'closed'`
+    return this.connection.number(sql, card)
+  }
+
   /** Returns the orders that the cards of a purchase have paid. */
   listPaidOrders(purchase: OrderId): OrderId[] {
     const sql = `SELECT movements.json ->> '$.order' AS paid

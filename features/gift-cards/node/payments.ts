@@ -7,7 +7,7 @@ import { formatInstant } from '#node/core/log/outcome.ts'
 import { command, failed } from '#node/core/module.ts'
 import { auditOrder } from '#node/shop/orders/audit.ts'
 import { createEntry } from '#node/shop/orders/changes/entries.ts'
-import { transitionBody } from '#node/shop/orders/changes/order-change.ts'
+import { transitionBody, type Rejection } from '#node/shop/orders/changes/order-change.ts'
 import { checkRevision, reject } from '#node/shop/orders/changes/outcome.ts'
 import { update } from '#node/shop/orders/changes/related-orders.ts'
 import { resultByReference } from '#node/shop/orders/commands.ts'
@@ -55,6 +55,31 @@ function giveBack(rows: GiftCardRows, card: StoredCard, movement: Omit<NewMoveme
 }
 
 /**
+ * Returns how much a void can take off a card. What the card has lost by being closed was never spent, so it
+ * counts. It doesn't if the card's purchase was reversed, because a refund may then have paid the buyer's debt.
+ */
+function sumUnspent({ giftCards }: GiftCardRows, { id, balance, revoked }: StoredCard): number {
+  return balance + (revoked === undefined ? giftCards.sumLost(id) : 0)
+}
+
+function checkVoid(rows: GiftCardRows, shares: readonly CardShare[]): Rejection | null {
+  return shares.every(({ id, amount }) => amount <= sumUnspent(rows, rows.giftCards.get(id)!))
+    ? null
+    : { problem: 'the gift card or store credit no longer has the amount of this refund', path: 'reference' }
+}
+
+/** Takes a refund off a card again. A closed card first gets back what it has lost of that refund. */
+function takeBack(
+  { giftCards }: GiftCardRows,
+  card: StoredCard,
+  movement: Omit<NewMovement, 'reason'>,
+): void {
+  const lacking = Math.max(0, movement.amount - card.balance)
+  const restored = giftCards.move(card, { ...movement, amount: lacking, reason: 'closed' })
+  giftCards.move(restored, { ...movement, amount: -movement.amount, reason: 'voided' })
+}
+
+/**
  * Returns what cards get of a refund, under their current codes. A closed card takes only what its buyer owes,
  * and the rest of its share becomes store credit. `gift-card.attend` then settles that debt, because one command
  * must not change the orders of two customers.
@@ -76,7 +101,7 @@ export function planRefund(rows: GiftCardRows, order: OrderRecord, total: number
 }
 
 function book(rows: GiftCardRows, order: OrderRecord, { atMs, index }: EntryPosition): void {
-  const { kind, name: by, giftCards: shares = [] } = findLatest(order, 'paid', 'refunded')!
+  const { kind, name: by, giftCards: shares = [] } = findLatest(order, 'paid', 'refunded', 'refund-voided')!
   const { currency, locale, contact } = order
   const movement = { at: formatInstant(atMs), by, order: order.id }
   const recipient = contact?.email ? { email: contact.email } : undefined
@@ -90,6 +115,7 @@ function book(rows: GiftCardRows, order: OrderRecord, { atMs, index }: EntryPosi
         index,
       )
     else if (kind === 'paid') spend(rows, card, { ...movement, amount: -amount })
+    else if (kind === 'refund-voided') takeBack(rows, card, { ...movement, amount })
     else giveBack(rows, card, { ...movement, amount })
   }
   if (kind === 'refunded') rows.currency.markOwed(currency, index)
@@ -102,6 +128,7 @@ export function createHooks(rows: GiftCardRows): GiftCardHooks {
     isInReview: (shares) => isInReview(rows, shares),
     nameStoreCredit: (order) => toCardId(order.id, getRevision(order)),
     planRefund: (order, amount) => planRefund(rows, order, amount),
+    checkVoid: (shares) => checkVoid(rows, shares),
     book: (order, position) => book(rows, order, position),
     checkPurchase: (order, plan) => checkPurchase(rows, order, plan),
     followPurchase(order, position) {

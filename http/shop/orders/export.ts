@@ -11,8 +11,8 @@ import { findTender } from '#http/shop/carts/gift-cards.ts'
 import { toBookTaxes } from '#node/shop/invoices/books.ts'
 import { getRemainder, getEditedTotal, listStoredCredits } from '#node/shop/orders/ledger/credits.ts'
 import { getCurrent, type CurrentItems, deductCredits } from '#node/shop/orders/ledger/current.ts'
-import { findLatest, getLatest, listEventsOf } from '#node/shop/orders/ledger/events.ts'
-import { sumCardPayments, sumCards } from '#node/shop/orders/ledger/gift-cards.ts'
+import { findLatest, getLatest } from '#node/shop/orders/ledger/events.ts'
+import { listCardTransfers, sumCardPayments, sumCards } from '#node/shop/orders/ledger/gift-cards.ts'
 import { getCashLedger } from '#node/shop/orders/ledger/ledger.ts'
 import { listTransfers } from '#node/shop/orders/ledger/references.ts'
 import { findLastMethod } from '#node/shop/orders/ledger/tenders.ts'
@@ -187,7 +187,7 @@ const promotionColumns: Columns<Row> = {
 const cardColumns: Columns<Row> = {
   'Paid by gift card': ({ order, accounts, price }) => accounts && price(sumCardPayments(order)),
   'Refunded to gift card': ({ order, accounts, price }) =>
-    accounts && price(sumBy(listEventsOf(order, 'refunded'), sumCards)),
+    accounts && price(sumCards({ giftCards: listCardTransfers(order, 'refunded') })),
 }
 
 /**

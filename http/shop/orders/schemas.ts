@@ -386,7 +386,7 @@ export const orderResponse = responseObject('Order', {
           'For `paid`, `refunded`, `refund-requested`, `refund-failed`, `payment-voided` and `written-off`',
         ),
       giftCards: cardSharesResponse.describe(
-        'For `paid` and `refunded`: the parts of `amount` that are gift cards, and not money',
+        'For `paid`, `refunded` and `refund-failed`: the parts of `amount` that are gift cards, and not money',
       ),
       isChargeback: z.literal(true).optional().describe('A bank took the money back, or has reversed that'),
       credit: creditResponse.optional(),

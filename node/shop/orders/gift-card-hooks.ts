@@ -17,6 +17,8 @@ export type GiftCardHooks = {
   nameStoreCredit(order: OrderRecord): OrderId
   /** Returns what cards would get of a refund of an order. Changes nothing. */
   planRefund(order: OrderRecord, amount: number): CardShare[]
+  /** Returns why the cards can't give back their shares of a refund, or null. Changes nothing. */
+  checkVoid(shares: readonly CardShare[]): Rejection | null
   /** Moves the balances of the cards in the order's latest history entry. */
   book(order: OrderRecord, position: EntryPosition): void
   /** Returns why an order that buys cards can't have a planned change, or null. */

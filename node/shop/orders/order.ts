@@ -200,7 +200,7 @@ const historyEntrySchema = z.object({
   reference: text().optional(),
   /** The money that was paid, refunded, voided or written off. */
   amount: z.int().optional(),
-  /** For `paid` and `refunded`: the gift cards' shares of `amount`. */
+  /** For `paid`, `refunded`, and a refund's void: the gift cards' shares of `amount`. */
   giftCards: z.array(cardShareSchema).optional(),
   /**
    * The amount that the entry takes off what the customer owes. A cancellation stores no credit, because it

@@ -21,6 +21,7 @@ import { listEventsOf, type EventOf } from '#node/shop/orders/ledger/events.ts'
 import { keepClosedShares, replacesClosedCard, sumCards } from '#node/shop/orders/ledger/gift-cards.ts'
 import { getRevision } from '#node/shop/orders/ledger/history.ts'
 import { isInReview } from '#node/shop/orders/ledger/holds.ts'
+import { findByReference } from '#node/shop/orders/ledger/references.ts'
 import { isRetryOfRequest } from '#node/shop/orders/ledger/retries.ts'
 import { getOrderAtRevision } from '#node/shop/orders/ledger/state-machine.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
@@ -190,9 +191,13 @@ export function applyRefundRequest(
     return reject({ problem, path: 'reference' }, order)
   }
   // If this reference is already recorded as a manual refund, treat the request as a retry of that refund.
-  // The first attempt may have run before the shop knew of the order's payment at the provider.
-  if (listEventsOf(order, 'refunded', 'charged-back').some((event) => event.reference === reference))
-    return applyTransition(tables, { ...body, to: 'refunded' }, position)
+  // The first attempt may have run before the shop knew of the order's payment at the provider. If staff
+  // have voided that refund, and the request has the current revision, the money must really be sent.
+  const isRecorded = (['refunded', 'charged-back'] as const).some((to) => {
+    const { index, isUndone } = findByReference(order, { to, reference })
+    return index >= 0 && !(isUndone && revision === getRevision(order))
+  })
+  if (isRecorded) return applyTransition(tables, { ...body, to: 'refunded' }, position)
   const outdated = checkRevision(order, revision)
   if (outdated !== null) return outdated
   const change = { ...body, to: 'refunded' } as const

@@ -8,6 +8,7 @@ import type { ApplyOutcome } from '#node/core/log/outcome.ts'
 import { succeeded } from '#node/core/module.ts'
 import { bySystem } from '#node/shop/orders/changes/entries.ts'
 import { appendEntry } from '#node/shop/orders/changes/related-orders.ts'
+import { sumCards } from '#node/shop/orders/ledger/gift-cards.ts'
 import { getRevision } from '#node/shop/orders/ledger/history.ts'
 import { putInReview, withHold } from '#node/shop/orders/ledger/holds.ts'
 import { listVoidable } from '#node/shop/orders/ledger/references.ts'
@@ -44,17 +45,19 @@ export function store(
 /**
  * Returns whether a refund or chargeback that a provider reports may duplicate one that staff recorded by
  * hand. Unless staff used the provider's id, only they can tell for sure. A refund by staff matches if it has
- * the same amount. A chargeback by staff matches whatever its amount, because they may have included the fee.
+ * the same amount besides its gift cards. A chargeback by staff matches whatever its amount, because they may
+ * have included the fee.
  */
 function mayBeDuplicate(order: OrderRecord, entry: HistoryEntry): boolean {
   if (entry.wasPending || (entry.status !== 'refunded' && entry.status !== 'refund-requested')) return false
-  return listVoidable(order).some(({ kind, amount, reference }) => {
+  return listVoidable(order).some((event) => {
+    const { kind, amount, reference } = event
     if (kind === 'paid') return false
     const isChargeback = kind === 'charged-back'
     // An entry with the same reference is a possible duplicate, unless both are chargebacks. For those,
     // `planChargeback` books only the difference, so nothing is counted twice.
     if (reference === entry.reference) return !(isChargeback && entry.isChargeback)
-    return isChargeback || amount === entry.amount
+    return isChargeback || amount - sumCards(event) === entry.amount
   })
 }
 

@@ -136,6 +136,19 @@ describe('what is due', () => {
     expect(await readLastMail(app)).toContain('We’ve refunded €100.00 for order')
   })
 
+  test('a voided refund to a card is in no sum of the page, the export or the month', async () => {
+    const { app, card, cardName, read, staff, readMethods } = await buy(12_000, 'bank-transfer')
+    await staff('refunds', { reference: 'back', amount: euros(2_000) })
+    expect(await read()).toContain(`Refunded: ${cardName}`)
+    await staff('refunds/void', { reference: 'back' })
+    expect(await read()).not.toContain(`Refunded: ${cardName}`)
+    expect((await readMethods())[2]).toMatch(/ 120.00 0.00$/)
+    expect(await readBalance(app, card.id)).toBe(0)
+    expect((await callAdmin(app, 'month-end')).json['giftCards']).toMatchObject([
+      { returned: euros(2_000), corrected: euros(-2_000), closing: euros(0) },
+    ])
+  })
+
   test('a pending order that no node can price still adds up', async () => {
     const { app, id, read } = await buy(0, 'bank-transfer')
     const { quote: _quote, history, ...placed } = (await app.node.orders.get(id)).order

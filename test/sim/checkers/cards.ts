@@ -38,7 +38,7 @@ function sum(items: readonly { readonly amount: number }[]): number {
 export function toCardOrder({ id, history }: { id: string; history: readonly Entry[] }) {
   const sumShares = (name: string): number =>
     sum(history.flatMap(({ status, giftCards = [] }) => (status === name ? giftCards : [])))
-  return { id, paid: sumShares('paid'), refunded: sumShares('refunded') }
+  return { id, paid: sumShares('paid'), refunded: sumShares('refunded') - sumShares('refund-failed') }
 }
 
 /** Returns a sentence for each violation. */
@@ -55,7 +55,7 @@ export function* checkCards({ cards, orders, debits }: CardBooks): Generator<str
     const own = byOrder.get(id) ?? []
     byOrder.delete(id)
     const spent = -sum(own.filter(({ reason }) => reason === 'spent'))
-    const returned = sum(own.filter(({ reason }) => reason === 'returned' || reason === 'credited'))
+    const returned = sum(own.filter(({ reason }) => ['returned', 'credited', 'voided'].includes(reason)))
     if (spent !== paid) yield `cards have paid ${paid} of order ${id}, and have lost ${spent}`
     if (returned !== refunded)
       yield `order ${id} has refunded ${refunded} to cards, and they have got ${returned}`

@@ -252,7 +252,17 @@ function voidForm(
   const owed = flagBox('keepsCredit', t('The customer is still owed this refund'))
   const plan = planMoneyVoid({ to, reference }, order)
   const isAsked = to === 'refund-voided' && ('voids' in plan || 'problem' in plan)
-  return stepForm(shop, order, to, hidden({ reference }), isAsked ? [owed, anyway] : '', voidButton(label))
+  const hint =
+    'giftCards' in plan ? paragraph(t('This also takes the refund off its gift cards or store credit.')) : ''
+  return stepForm(
+    shop,
+    order,
+    to,
+    hidden({ reference }),
+    isAsked ? [owed, anyway] : '',
+    hint,
+    voidButton(label),
+  )
 }
 
 /**

@@ -36,14 +36,14 @@ import { withCustomerTitles } from '#node/shop/orders/customer-texts.ts'
 import { sumCredits } from '#node/shop/orders/ledger/credits.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { hasFailedTooLate, isWithdrawn } from '#node/shop/orders/ledger/due.ts'
-import { getAmount, listEvents, type HistoryEvent, listEventsOf } from '#node/shop/orders/ledger/events.ts'
+import { getAmount, listEvents, type HistoryEvent } from '#node/shop/orders/ledger/events.ts'
 import {
   isCancelledExchange,
   listExchanges,
   hasLostOffset,
   findOffsetRecipient,
 } from '#node/shop/orders/ledger/exchanges.ts'
-import { sumCardPayments, sumCards } from '#node/shop/orders/ledger/gift-cards.ts'
+import { listCardTransfers, sumCardPayments, sumCards } from '#node/shop/orders/ledger/gift-cards.ts'
 import { hasHold, isInReview } from '#node/shop/orders/ledger/holds.ts'
 import { getCashLedger, isOpenStatus, isSale, isUnpaid } from '#node/shop/orders/ledger/ledger.ts'
 import { isExpired } from '#node/shop/orders/ledger/lifecycle.ts'
@@ -243,7 +243,7 @@ export function listBalance(i18n: I18n, order: OrderRecord, isAsking = !isWithdr
   const row = (key: MessageKey, amount: number, sign = '') =>
     amount === 0 ? [] : [{ label: i18n.t(key), value: sign + i18n.money(Math.abs(amount), order.currency) }]
   const transferRows = (kind: 'paid' | 'refunded', amount: number) => {
-    const giftCards = listEventsOf(order, kind).flatMap((event) => event.giftCards ?? [])
+    const giftCards = listCardTransfers(order, kind)
     const cards = listCardRows(i18n, order, giftCards).map(({ label, value }) => ({
       label: i18n.labeled(i18n.t(`pay.${kind}`), label),
       value,

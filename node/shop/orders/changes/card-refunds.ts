@@ -13,9 +13,16 @@ export function checkKeeping(tables: OrderRows, { keepsClosedShares }: OrderChan
   }
 }
 
+function checkVoid(tables: OrderRows, { giftCards }: Plan): Rejection | null {
+  if (giftCards === undefined) return null
+  return tables.supports({ level: 5 })
+    ? tables.orders.giftCards!.checkVoid(giftCards)
+    : { problem: 'a refund to a gift card can be voided once the upgrade is finalized', path: 'reference' }
+}
+
 /**
- * Completes a planned change with the rules of gift cards. A refund gets the cards' shares, and the purchase
- * of cards is credited only as far as they are unspent.
+ * Completes a planned change with the rules of gift cards. A refund gets the cards' shares. Such a refund is
+ * voided, and the purchase of cards is credited, only as far as the cards are unspent.
  */
 export function withCards(
   tables: OrderRows,
@@ -36,6 +43,7 @@ export function withCards(
   if (isStoreCredit && (isBarred || !canSpend()))
     return { problem: 'this order can’t be refunded as store credit', path: 'isStoreCredit' }
   if (isCardPurchase(order)) return hooks?.checkPurchase(order, plan) ?? plan
+  if (to === 'refund-voided') return checkVoid(tables, plan) ?? plan
   if (to !== 'refunded') return plan
   const planned = hooks?.planRefund(order, plan.amount!) ?? []
   const giftCards = keepsClosedShares ? keepClosedShares(order, planned) : planned

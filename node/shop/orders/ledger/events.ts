@@ -37,7 +37,7 @@ type MoneyEvent = Has<'amount'> &
     | (Is<'refund-reversed' | 'chargeback-reversed'> & { reverses?: HistoryEvent })
     // Staff have recorded a transfer by mistake. The void of a refund may also void a credit.
     | (Is<'payment-voided' | 'chargeback-voided'> & { reverses: Transfer })
-    | (Is<'refund-voided'> & { reverses: Transfer } & Partial<Voiding>)
+    | (Is<'refund-voided'> & { reverses: Transfer } & Partial<Voiding> & May<'giftCards'>)
     // Money moves between an order and its exchange. `amount` is negative on the order that gives it.
     | (Is<'offset'> & Has<'exchange'>)
   )

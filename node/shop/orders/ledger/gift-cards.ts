@@ -6,6 +6,7 @@
 import { sumBy } from 'es-toolkit/math'
 import type { CardShare, OrderRecord } from '#node/shop/orders/order.ts'
 import { listEventsOf, type HasHistory } from './events.ts'
+import { listTransfers } from './references.ts'
 
 /** Returns whether an order buys gift cards. It then has no other items, and is no sale of goods. */
 export function isCardPurchase({ quote }: Pick<OrderRecord, 'quote'>): boolean {
@@ -26,13 +27,18 @@ export function sumCardPayments(order: HasHistory): number {
   return sumBy(listEventsOf(order, 'paid'), sumCards)
 }
 
+/** Returns the cards' shares of an order's payments, or of its refunds that were not voided. */
+export function listCardTransfers(order: HasHistory, kind: 'paid' | 'refunded'): CardShare[] {
+  return listTransfers(order).flatMap((event) => (event.kind === kind ? (event.giftCards ?? []) : []))
+}
+
 /** Returns what each card has paid for these orders and not got back, the card that paid last first. */
 export function listCardShares(orders: readonly HasHistory[]): CardShare[] {
   const amounts = new Map<CardShare['id'], number>()
-  const events = orders.flatMap((order) => listEventsOf(order, 'paid', 'refunded'))
+  const events = orders.flatMap((order) => listEventsOf(order, 'paid', 'refunded', 'refund-voided'))
   for (const { kind, giftCards = [] } of events)
     for (const { id, amount, isStoreCredit, replaces: payer = isStoreCredit ? null : id } of giftCards)
-      if (payer) amounts.set(payer, (amounts.get(payer) ?? 0) + (kind === 'paid' ? amount : -amount))
+      if (payer) amounts.set(payer, (amounts.get(payer) ?? 0) + (kind === 'refunded' ? -amount : amount))
   return Array.from(amounts, ([id, amount]) => ({ id, amount })).reverse()
 }
 

@@ -60,10 +60,12 @@ export function listTransfers(order: HasHistory) {
 
 /**
  * Returns the payments, refunds and chargebacks that staff recorded and have not voided. Those that a payment
- * provider reported can't be voided, nor can those that have moved a gift card's balance.
+ * provider reported can't be voided, nor can a gift card's payment, which a refund returns.
  */
 export function listVoidable(order: HasHistory) {
-  return listTransfers(order).filter((event) => event.by === 'admin' && !('giftCards' in event))
+  return listTransfers(order).filter(
+    (event) => event.by === 'admin' && !(event.kind === 'paid' && 'giftCards' in event),
+  )
 }
 
 /** Returns the event that a change to `payment-voided` or `refund-voided` would void, or undefined. */

@@ -58,7 +58,8 @@ export function isRetryOf(
   isErased: boolean,
 ): boolean {
   const entry = order.history[index]!
-  if (change.restock !== entry.restock || !hasSameRoute(change, entry)) return false
+  if (change.restock !== entry.restock) return false
+  if (change.to === 'refunded' && !hasSameRoute(change, entry)) return false
   if (!hasSameTracking(change, order, index, isErased)) return false
   if (change.to === 'voided') return change.entry === entry.voids
   // A provider's payment or refund follows other rules, so only its amount can be compared.

@@ -10,7 +10,7 @@ import { countUnshipped } from '#node/shop/orders/shipments/fulfillment.ts'
 import { countOvershipped } from '#node/shop/orders/shipments/shipments.ts'
 import type { Credit } from '#node/shop/quotes/credits.ts'
 import { sumGross } from '#node/shop/quotes/totals.ts'
-import { getCredit, listEvents, getAmount, type HistoryEvent, type Transfer } from './events.ts'
+import { getCredit, listEvents, getAmount, type EventOf, type HistoryEvent } from './events.ts'
 import { withPlanned } from './history.ts'
 import { getCashLedger, getExpectedLedger, getLedger, isSale } from './ledger.ts'
 import { canReopen } from './lifecycle.ts'
@@ -101,12 +101,14 @@ export function sumChargedBack({ history }: OrderRecord, references?: readonly u
 }
 
 function planRefundVoid(
-  { kind, index, amount }: Transfer,
+  event: EventOf<'refunded' | 'charged-back'>,
   order: OrderRecord,
   keepsCredit: boolean,
 ): Plan | Rejection {
-  const plan = { status: 'refund-failed', amount } as const
-  if (kind === 'charged-back') return { ...plan, isChargeback: true }
+  const { index, amount } = event
+  if (event.kind === 'charged-back') return { status: 'refund-failed', amount, isChargeback: true }
+  const { giftCards } = event
+  const plan = { status: 'refund-failed', amount, ...(giftCards && { giftCards }) } as const
   // Void the credit of the refund's latest record. A payment provider's report of the same amount is another
   // record of the refund. The first record keeps its credit, because only that credit names the returned
   // items.

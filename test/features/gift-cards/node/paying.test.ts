@@ -216,14 +216,11 @@ describe('a refund', () => {
   })
 })
 
-test('a card’s payment or refund can’t be voided or charged back', () => {
+test('a card’s payment can’t be voided or charged back', () => {
   const shop = new CardShop()
   const { id } = shop.spend({ jacket: 1 }, [shop.issue(), 5_000])
   expect(() => shop.change(id, 'charged-back')).toThrow('at most 0')
-  shop.change(id, { to: 'refunded', amount: 1_000, reference: 'part' })
-  expect(() => shop.change(id, { to: 'refund-voided', reference: 'part' })).toThrow(
-    'no such payment or refund',
-  )
+  expect(() => shop.change(id, 'payment-voided')).toThrow('no such payment or refund')
 })
 
 test('staff apply a card to what is due, and to no more', () => {

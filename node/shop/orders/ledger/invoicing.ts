@@ -183,7 +183,8 @@ function toAmountPaid(
 ): Pick<InvoiceDraft, 'amountPaid' | 'paidByGiftCard'> {
   const { paid, refunded, credited } = getLedger(order)
   const amountPaid = paid - refunded
-  const paidByGiftCard = sumCards({ giftCards: listCardShares([order]) })
+  // A part of what the cards have paid may have moved to an exchange.
+  const paidByGiftCard = Math.min(amountPaid, sumCards({ giftCards: listCardShares([order]) }))
   return {
     ...(amountPaid > 0 && amountPaid !== total && total === order.total - credited && { amountPaid }),
     ...(paidByGiftCard > 0 && { paidByGiftCard }),

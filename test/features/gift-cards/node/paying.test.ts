@@ -223,6 +223,16 @@ test('a card’s payment can’t be voided or charged back', () => {
   expect(() => shop.change(id, 'payment-voided')).toThrow('no such payment or refund')
 })
 
+test('a new invoice does not count what a card has paid for an item that was exchanged', () => {
+  const shop = new CardShop()
+  const { id } = shop.spend({ jacket: 2 }, [shop.issue(30_000), 30_000])
+  shop.exchange(shop.change(id, 'shipped'), { jacket: 1 })
+  shop.change(id, { to: 'credited', amount: 100 })
+  shop.change(id, { to: 'voided', entry: shop.get(id).history.length - 1 })
+  const invoice = shop.listDocuments(id).findLast(({ kind }) => kind === 'invoice')
+  expect(invoice).toMatchObject({ paidByGiftCard: 15_000 })
+})
+
 test('staff apply a card to what is due, and to no more', () => {
   const shop = new CardShop()
   const card = shop.issue()

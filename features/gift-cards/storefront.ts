@@ -119,7 +119,7 @@ export const giftCardLinks = [
     async render({ i18n, node }, access) {
       const { order } = access.found
       if (!isCardPurchase(order) || !mayChange(access)) return ''
-      const isOwnConfirmation = access.wantsConfirmation && access.link === null
+      const isOwnConfirmation = access.isConfirmation && access.link === null
       const cart = isOwnConfirmation ? await bestEffort(node.carts.view(order.user)) : null
       const print = buttonLink(orderPath(access, '/gift-cards'), i18n.t('giftCard.print'), 'secondary')
       return [

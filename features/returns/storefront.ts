@@ -202,7 +202,7 @@ async function prefill({ shop, context, shopper }: Visit): Promise<FormValues> {
 export async function orderWithdrawalsHtml(shop: AppContext, access: ShopperOrder): Promise<Content> {
   const { i18n } = shop
   const { order } = access.found
-  if (order.number === null || access.wantsConfirmation) return ''
+  if (order.number === null || access.isConfirmation) return ''
   const all = await bestEffort(listOfOrder(shop, order, true))
   const latest = all?.find((one) => !one.return)
   return [

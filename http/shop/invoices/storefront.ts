@@ -73,8 +73,8 @@ export function invoiceListHtml(
 /** Adds the list of invoices and credit notes to the shopper's order page. */
 export const orderInvoices = shopperOrderDocuments.fill({
   async render(shop, shown) {
-    const { found, wantsConfirmation } = shown
-    if (wantsConfirmation && found.order.status === 'placed') return ''
+    const { found, isConfirmation } = shown
+    if (isConfirmation && found.order.status === 'placed') return ''
     const open = (invoice: string, label: string): Html =>
       textLink(orderPath(shown, `/invoices/${invoice}`), label)
     return [invoiceListHtml(shop, found, await loadInvoiceHeads(shop, found), { open })]

@@ -69,10 +69,10 @@ export const orderSheets = defineSlot<{
 }>()
 
 /**
- * The data for the shopper's order page. `wantsConfirmation` is set for the confirmation page after checkout.
+ * The data for the shopper's order page. `isConfirmation` is set for the confirmation page after checkout.
  * Every purchase loads that page, so a slot's content should avoid expensive reads for it.
  */
-export type ShopperOrder = OrderAccess & { readonly wantsConfirmation: boolean }
+export type ShopperOrder = OrderAccess & { readonly isConfirmation: boolean }
 
 /**
  * A slot on the shopper's order page, above the order's history. Neither this slot nor the next two are

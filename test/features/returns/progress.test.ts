@@ -36,6 +36,12 @@ describe('closing a return', () => {
 })
 
 describe('a customer', () => {
+  test('sees the returns of a shipped order also at the URL of its confirmation', async () => {
+    const { app, id, token, ask } = await start()
+    await ask([one])
+    expect(toWords(await fetchFrom(app, `/orders/${id}?new=true`, { token }))).toContain('Too small')
+  })
+
   test('cancels the rest of an open return once, and can then ask for those units again', async () => {
     const { app, id, ask, cancel, read } = await start()
     const withdrawal = (await ask([{ ...one, quantity: 2 }])).json['id']

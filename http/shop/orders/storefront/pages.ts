@@ -124,7 +124,7 @@ function confirmation(shop: AppContext, access: OrderAccess, viewer: Viewer, pay
     ${registerOffer}`
 }
 
-/** Renders the top of the page for a shopper who returns from a payment that has failed. */
+/** Renders the top of the page of an order whose last payment has failed. */
 function paymentFailure(shop: AppContext, access: OrderAccess): Html {
   const { i18n } = shop
   const { order } = access.found
@@ -252,9 +252,18 @@ export async function orderView(visit: Visit, access: OrderAccess, message?: str
   const owner = link === null ? shopper : null
   const viewer = owner === null ? 'link' : isGuest(owner.claims.user) ? 'guest' : 'account'
   const query = getQueryValues(context)
-  const wantsConfirmation = query['new'] === 'true'
   const { paying, isDeclined } = await readReturn(shop, order, query)
-  const shown = { ...access, wantsConfirmation }
+  // Once money has arrived, show the "thank you" confirmation only on the return from the payment page. Its
+  // URL stays in the browser's history, and opening it later should show the normal order page.
+  const isPaidEarlier = getLedger(order).paid > sumCardPayments(order) && paying === 0
+  const isNew =
+    query['new'] === 'true' &&
+    (isOpen(order) || (status === 'shipped' && !hasParcel(order))) &&
+    !isPaidEarlier &&
+    !isDeclined &&
+    !hasHold(order, 'withdrawn') &&
+    !hasFailedPayment(order)
+  const shown = { ...access, isConfirmation: isNew }
   const [notices, documents, blocks] =
     link?.scope === 'payment'
       ? []
@@ -263,21 +272,11 @@ export async function orderView(visit: Visit, access: OrderAccess, message?: str
             render(shop, shown),
           ),
         )
-  // Once money has arrived, show the "thank you" confirmation only on the return from the payment page. Its
-  // URL stays in the browser's history, and opening it later should show the normal order page.
-  const isPaidEarlier = getLedger(order).paid > sumCardPayments(order) && paying === 0
-  const isNew =
-    wantsConfirmation &&
-    (isOpen(order) || (status === 'shipped' && !hasParcel(order))) &&
-    !isPaidEarlier &&
-    !isDeclined &&
-    !hasHold(order, 'withdrawn') &&
-    !hasFailedPayment(order)
   const doubt = doubtText(i18n, order)
 
   const head = isNew
     ? confirmation(shop, access, viewer, paying)
-    : isDeclined
+    : isDeclined || (isOpen(order) && hasFailedPayment(order) && getAmountToPay(order) > 0)
       ? paymentFailure(shop, access)
       : html`${headline(shop, order)} ${restoredNotice(i18n, order, query)}
         ${paymentNotice(shop, order, access, paying > 0)}`

@@ -169,7 +169,7 @@ describe('a failed payment', () => {
     const { app, shopper, path, failPayment } = await start('online')
     await failPayment('debit', isSeen)
     expect((await shopper.open(path)).text).toMatch(
-      /Your payment has failed[^]*Please pay by[^]*Pay by bank transfer instead/,
+      /<h1>Your payment didn’t go through[^]*Your payment has failed[^]*Please pay by[^]*Pay by bank transfer instead/,
     )
     const mail = (await readMails(app)).at(-1)!
     expect(mail.subject).toBe('The payment for order S-000001 has failed')

@@ -96,7 +96,13 @@ export function planRefund(rows: GiftCardRows, order: OrderRecord, total: number
     const settled = Math.max(0, Math.min(amount, debt))
     const newId = toCardId(order.id, getRevision(order), id)
     const credit = { id: newId, amount: amount - settled, isStoreCredit: true, replaces: id } as const
-    return [{ id, last4, amount: settled }, credit].filter((share) => share.amount > 0)
+    const toDebt = {
+      id,
+      last4,
+      amount: settled,
+      ...(rows.supports({ level: 5 }) && { paysDebt: true as const }),
+    }
+    return [toDebt, credit].filter((share) => share.amount > 0)
   })
 }
 

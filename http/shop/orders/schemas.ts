@@ -46,6 +46,10 @@ export const cardSharesResponse = z
       amount: moneyResponse,
       isStoreCredit: z.literal(true).optional(),
       replaces: z.string().optional().describe('The closed card whose share this store credit is'),
+      paysDebt: z
+        .literal(true)
+        .optional()
+        .describe('The card is closed, so this share has lowered what its buyer owes'),
       isKept: z
         .literal(true)
         .optional()

@@ -160,6 +160,8 @@ export const cardShareSchema = z.object({
   replaces: orderIdSchema.optional(),
   /** Set if the card was closed, so that nobody got this share of a refund. */
   isKept: z.literal(true).optional(),
+  /** Set if the card was closed, and this share of a refund has lowered what the card's buyer owes. */
+  paysDebt: z.literal(true).optional(),
 })
 /** What one gift card gives of a payment, or gets of a refund. */
 export type CardShare = z.infer<typeof cardShareSchema>

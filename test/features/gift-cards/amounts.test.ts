@@ -75,8 +75,9 @@ describe('how an order was paid', () => {
   })
 
   test('each means of a split payment is named, unless its payment is voided', async () => {
-    const { transfer, payOnline, readMethods, staff } = await buy(2_000, 'bank-transfer')
+    const { transfer, payOnline, read, readMethods, staff } = await buy(2_000, 'bank-transfer')
     await transfer(3_000)
+    expect(await read()).toContain('€20.00 Paid: Other payment method €30.00')
     await payOnline()
     expect(await readMethods()).toEqual([
       'Gift card, Bank transfer, Card',

@@ -8,17 +8,21 @@ import { isCardPurchase, listCardShares } from '#node/shop/orders/ledger/gift-ca
 import { hasHold } from '#node/shop/orders/ledger/holds.ts'
 import type { CardShare, OrderRecord } from '#node/shop/orders/order.ts'
 
+function nameShare({ isStoreCredit, isKept, paysDebt }: CardShare) {
+  if (isStoreCredit) return 'giftCard.storeCredit'
+  if (isKept) return 'giftCard.kept'
+  return paysDebt ? 'giftCard.paysDebt' : 'giftCard.named'
+}
+
 /** Returns a row with the name and the amount of each card of a payment or a refund. */
 export function listCardRows(
   i18n: Pick<I18n, 't' | 'money'>,
   { currency }: OrderRecord,
   shares: readonly CardShare[] = [],
 ) {
-  return shares.map(({ last4 = '', amount, isStoreCredit, isKept }) => ({
-    label: i18n.t(isStoreCredit ? 'giftCard.storeCredit' : isKept ? 'giftCard.kept' : 'giftCard.named', {
-      last4,
-    }),
-    value: i18n.money(amount, currency),
+  return shares.map((share) => ({
+    label: i18n.t(nameShare(share), { last4: share.last4 ?? '' }),
+    value: i18n.money(share.amount, currency),
   }))
 }
 

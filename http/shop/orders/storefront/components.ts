@@ -244,11 +244,12 @@ export function listBalance(i18n: I18n, order: OrderRecord, isAsking = !isWithdr
     amount === 0 ? [] : [{ label: i18n.t(key), value: sign + i18n.money(Math.abs(amount), order.currency) }]
   const transferRows = (kind: 'paid' | 'refunded', amount: number) => {
     const giftCards = listCardTransfers(order, kind)
-    const cards = listCardRows(i18n, order, giftCards).map(({ label, value }) => ({
+    if (giftCards.length === 0) return row(`pay.${kind}`, amount)
+    const rest = row(kind === 'paid' ? 'pay.byOther' : 'pay.toAccount', amount - sumCards({ giftCards }))
+    return [...listCardRows(i18n, order, giftCards), ...rest].map(({ label, value }) => ({
       label: i18n.labeled(i18n.t(`pay.${kind}`), label),
       value,
     }))
-    return [...cards, ...row(`pay.${kind}`, amount - sumCards({ giftCards }))]
   }
   const rows = [
     ...row('order.cancelled', credited - sumCredits(order), '−'),

@@ -257,6 +257,7 @@ describe('a payment that is in doubt', () => {
     shop.change(purchase, 'charged-back', { to: 'paid', amount: 1_000 })
     shop.change(parked, 'cancelled')
     expect([shop.listCards(parked), shop.balance(parked)]).toEqual([[], -1_000])
+    expect(shop.get(parked).history.at(-1)!.giftCards).toMatchObject([{ amount: 4_000, paysDebt: true }])
     expect(shop.spend({ book: 1 }, [card, 100]).reason).toBe('gift-card-changed')
     shop.attend()
     expect(shop.balance(purchase)).toBe(0)

@@ -165,7 +165,7 @@ test('a merchant previews a file of cards, chooses a column, and imports it', ne
   const buffer = Buffer.from(lines.join('\n'))
   await page.setInputFiles('[name=file]', { name: 'cards.csv', mimeType: 'text/csv', buffer })
   await page.click('text=Preview import')
-  await page.click('summary:text("Choose columns")')
+  await page.waitForSelector('text=choose it as Active')
   await page.selectOption('[name="column.active"]', '4')
   await page.click('text=Update preview')
   await page.waitForSelector('td:has-text("Spent, disabled or expired")')

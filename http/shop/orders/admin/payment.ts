@@ -253,7 +253,9 @@ function voidForm(
   const plan = planMoneyVoid({ to, reference }, order)
   const isAsked = to === 'refund-voided' && ('voids' in plan || 'problem' in plan)
   const hint =
-    'giftCards' in plan ? paragraph(t('Voiding this refund takes it off its gift cards or store credit.')) : ''
+    'giftCards' in plan
+      ? paragraph(t('Voiding this refund takes it off its gift cards or store credit.'))
+      : ''
   return stepForm(
     shop,
     order,

@@ -94,14 +94,6 @@ export const isListed = `(status NOT IN ('cancelled', 'refused') OR json ->> 'is
 export const isShippedUnpaid = `status = 'shipped'
   AND ifnull(json_extract(json, '$.payment'), 'partially-paid') = 'partially-paid'`
 
-/** A SQL condition that excludes the orders that were free, or were credited in full without a refund. */
-export const mayHaveBalance = `('refunded' IN (SELECT value ->> 'status' FROM json_each(orders.json, '$.history'))
- OR orders.json ->> 'total' >
-    (SELECT total(value ->> '$.credit.total') FROM json_each(orders.json, '$.history')
-    WHERE key >= (SELECT ifnull(max(key), 0) FROM json_each(orders.json, '$.history')
-      WHERE value ->> 'status' = 'edited' AND value ->> 'keepsLines' IS NULL)
-    AND key NOT IN (SELECT ifnull(value ->> 'voids', -1) FROM json_each(orders.json, '$.history'))))`
-
 /** A SQL condition for orders that are no longer open, but need attention. */
 export const isUnresolved = `status IN ('shipped', 'cancelled', 'refunded')
   AND (json_extract(json, '$.payment') = 'repayment-due'

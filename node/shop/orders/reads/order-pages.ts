@@ -9,6 +9,7 @@ import type { Timeline } from '#node/core/cluster/timelines/timeline.ts'
 import type { Value } from '#node/core/sqlite/connection.ts'
 import { decodeCursor, encodeCursor } from '#node/core/sqlite/cursor.ts'
 import type { Reader, Report, Steps } from '#node/core/state/reports/report.ts'
+import { isUnpaid } from '#node/shop/orders/ledger/ledger.ts'
 import { parseOrderNumber } from '#node/shop/orders/order-number.ts'
 import { paymentMethodSchema } from '#node/shop/orders/payment-methods.ts'
 import type { CommittedPage, OpenOrders, OrderPageQuery } from '#node/shop/orders/requests.ts'
@@ -21,7 +22,7 @@ import {
   isListed,
   isShippedUnpaid,
   isUnresolved,
-  mayHaveBalance,
+  parseOrder,
   typeOf,
   valueOf,
   formerLocale,
@@ -127,13 +128,14 @@ function toOpenFilter(
 
 /**
  * Matches shipped orders that are not fully paid. The index also has orders that were free or credited in
- * full, which `check` filters out.
+ * full, which `check` filters out. Only an old order can lack a stored balance.
  */
 const shippedUnpaidFilter: Filter = {
   index: 'shipped_unpaid_orders',
   expression: `${isShippedUnpaid} AND status`,
   keys: ['shipped'],
-  check: `${isShippedUnpaid} AND ${mayHaveBalance}`,
+  check: `${isShippedUnpaid} AND ifnull((SELECT balance > 0 FROM order_balances
+    WHERE order_balances.log_index = orders.log_index), accepts(json, 'unpaid'))`,
   values: [],
 }
 
@@ -350,6 +352,11 @@ function readSlice(reader: Reader, { filters, search }: Conditions, query: Query
   return { found: search?.select(pass, candidates) ?? candidates, end: candidates[query.limit - 1] ?? null }
 }
 
+/** Answers the part of a filter's `check` that no column answers. */
+function accepts(json: string, question?: 'unpaid'): boolean {
+  return question === 'unpaid' ? isUnpaid(parseOrder(json)) : hasNothingToShip(json)
+}
+
 /** Returns the first `limit` of the given orders that pass the filters. */
 function selectMatches(
   reader: Reader,
@@ -361,7 +368,7 @@ function selectMatches(
   const sql = `SELECT log_index FROM (SELECT value AS log_index FROM json_each(?))
     CROSS JOIN orders USING (log_index) WHERE ${checks} LIMIT ?`
   const values = filters.flatMap((filter) => filter.values)
-  return reader.filter(hasNothingToShip, sql, JSON.stringify(candidates), ...values, limit)
+  return reader.filter(accepts, sql, JSON.stringify(candidates), ...values, limit)
 }
 
 function readRow(reader: Reader, index: LogIndex): OrderRow {

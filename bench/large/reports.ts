@@ -6,8 +6,10 @@ import { bestSellersReport } from '#features/reports/node/best-sellers.ts'
 import { groupingSchema } from '#features/reports/node/report.ts'
 import { periodOrdersMax } from '#features/reports/node/scan.ts'
 import type { Reader } from '#node/core/state/reports/report.ts'
+import { mayHaveFact } from '#node/shop/orders/facts/fact-sql.ts'
 import { listStoredCredits } from '#node/shop/orders/ledger/credits.ts'
-import type { HistoryEntry, OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import { parseOrder } from '#node/shop/orders/stored-order.ts'
 import type { Totals } from '#node/shop/quotes/totals.ts'
 import { runReport, summarize } from '#test/fixtures/reports.ts'
 import { descending } from '#util/comparators.ts'
@@ -33,7 +35,7 @@ const localRounds = 9
 const latestSql = `SELECT log_index FROM orders INDEXED BY orders_by_created
   WHERE json_extract(json, '$.createdAt') >= ? ORDER BY json_extract(json, '$.createdAt') DESC LIMIT 50000`
 const linesSql = `SELECT json_extract(json, '$.lines', '$.quote.lines') AS lines,
-  iif(instr(json, '"credit":'), json -> '$.history', NULL) AS entries FROM orders NOT INDEXED
+  iif(${mayHaveFact('orders', 'adjusted')}, json, NULL) AS whole FROM orders NOT INDEXED
   WHERE log_index IN (SELECT value FROM json_each(?)) AND status IN ('placed', 'paid', 'shipped')`
 
 /** Ranks the variants of the latest orders, and returns the number of orders that it has read. */
@@ -42,13 +44,13 @@ function rankBestSellers(reader: Reader, from: string): number {
   const sold = new Map<string, { title: string; quantity: number; total: number }>()
   for (let at = 0; at < latest.length; at += 1_000) {
     const step = JSON.stringify(latest.slice(at, at + 1_000))
-    for (const row of reader.all<{ lines: string; entries: string | null }>(linesSql, step)) {
+    for (const row of reader.all<{ lines: string; whole: string | null }>(linesSql, step)) {
       const [lines, priced] = JSON.parse(row.lines) as [OrderRecord['lines'], Totals['lines'] | null]
       const kept = lines.map((line, index) => {
         const { quantity, unitPrice } = line
         return { line, quantity, total: quantity * unitPrice - (priced?.[index]?.discount ?? 0) }
       })
-      const credits = listStoredCredits({ history: JSON.parse(row.entries ?? '[]') as HistoryEntry[] })
+      const credits = row.whole === null ? [] : listStoredCredits(parseOrder(row.whole))
       for (const { line, quantity, amount } of credits.flatMap((credit) => credit.lines)) {
         kept[line]!.quantity -= quantity
         kept[line]!.total -= amount

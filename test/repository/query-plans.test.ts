@@ -11,6 +11,8 @@ import { expect, test, vi } from 'vitest'
 import { customerReport } from '#features/customers/node/customer-report.ts'
 import * as storedProduct from '#node/shop/catalog/canonical.ts'
 import { contactOrdersReport } from '#node/shop/erasure/contact-orders.ts'
+import * as factSql from '#node/shop/orders/facts/fact-sql.ts'
+import * as releasedIndexes from '#node/shop/orders/facts/released-indexes.ts'
 import type { OrderPageQuery } from '#node/shop/orders/requests.ts'
 import * as storedOrder from '#node/shop/orders/stored-order.ts'
 import { systemClock } from '#server/runtime/system.ts'
@@ -24,6 +26,8 @@ import { findStatements, unknownPart } from './statements.ts'
 /** The files with pieces of SQL, which are checked as parts of the statements that use them. */
 const sharedSql = {
   'node/shop/catalog/canonical.ts': storedProduct,
+  'node/shop/orders/facts/fact-sql.ts': factSql,
+  'node/shop/orders/facts/released-indexes.ts': releasedIndexes,
   'node/shop/orders/stored-order.ts': storedOrder,
 }
 /** Files that run in a snapshot, integrity or report thread, or while the node serves no requests. */
@@ -95,6 +99,7 @@ async function runBuiltStatements(shop: ShopDatabase): Promise<void> {
     { pickup: 'to-collect' },
     { pickup: 'none' },
     { open: 'shipped-unpaid' },
+    { open: 'unresolved' },
     { open: 'awaiting-return' },
     { undeliverable: true },
     { number: 'S-1' },

@@ -2,17 +2,18 @@
 
 import { readCached } from '#node/core/state/reports/cache.ts'
 import type { Reader, Steps } from '#node/core/state/reports/report.ts'
+import { mayHaveFact } from '#node/shop/orders/facts/fact-sql.ts'
+import { hasFact } from '#node/shop/orders/facts/facts.ts'
 import { listExchanges, listWithExchanges, type ReadOrder } from '#node/shop/orders/ledger/exchanges.ts'
 import { isSale } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import {
   createdAt,
-  mayBeAdjusted,
-  mayHaveDiscount,
   parseOrder,
   parsePlainOrder,
   periodSql,
   plainOrder,
+  type PlainOrder,
 } from '#node/shop/orders/stored-order.ts'
 import { invalidRequest } from '#util/field-errors.ts'
 import type { OrderId } from '#util/ids.ts'
@@ -31,14 +32,15 @@ const ordersPerBlock = 250
 
 const indexesSql = `${periodSql} ORDER BY ${createdAt} LIMIT ?`
 /**
- * Selects a whole order only if its history matters, or if the caller asks for the orders with a discount.
- * Parsing every order in full would double the cost. A canceled order matters only if a parcel has left
- * anyway. The purchase of a gift card is no sale.
+ * Selects a whole order only if its history may matter, if it may buy gift cards, or if the caller asks for
+ * the orders with a discount. Parsing every order in full would double the cost. A canceled order matters only
+ * if a parcel has left anyway.
  */
-const ordersSql = `SELECT iif(${mayBeAdjusted} OR ? AND ${mayHaveDiscount}, json, ${plainOrder}) AS json
+const ordersSql = `SELECT iif(${mayHaveFact('orders', 'adjusted', 'card-purchase')}
+    OR ? AND ${mayHaveFact('orders', 'discount')}, json, ${plainOrder}) AS json
   FROM orders NOT INDEXED WHERE log_index IN (SELECT value FROM json_each(?))
-    AND json NOT GLOB '*"isVoucher":true*'
-    AND (status IN ('placed', 'paid', 'shipped', 'refunded') OR status = 'cancelled' AND ${mayBeAdjusted})`
+    AND (status IN ('placed', 'paid', 'shipped', 'refunded')
+      OR status = 'cancelled' AND ${mayHaveFact('orders', 'adjusted')})`
 
 /** Every change that affects an order's sales raises its `changed_index`, and so this sum. */
 const stampSql = `SELECT CAST(sum(changed_index) AS TEXT) AS stamp
@@ -65,18 +67,33 @@ function toEntry(reader: Reader, order: OrderRecord, hasDiscounts: boolean): Ent
   return { sales, isCounted, discounts: listDiscountRows(read, order, sales.netSales) }
 }
 
+function toPlainEntry(order: PlainOrder): Entry {
+  return { sales: getPlainSales(order), isCounted: true }
+}
+
+/** Returns the entry of a value of `ordersSql`, or the order's id if that entry must not be cached. */
+function parseEntry(reader: Reader, json: string, hasDiscounts: boolean): Entry | OrderId | null {
+  if (json.startsWith('[')) return toPlainEntry(parsePlainOrder(json))
+  const order = parseOrder(json)
+  // The purchase of a gift card is no sale.
+  if (hasFact(order, 'card-purchase')) return null
+  if (!hasFact(order, 'adjusted')) {
+    if (!isSale(order.status)) return null
+    if (!hasDiscounts || !hasFact(order, 'discount')) return toPlainEntry(order)
+  }
+  // An exchange and its original order depend on each other, and the stamp may cover only one of them.
+  const isLinked = order.exchangeFor !== undefined || listExchanges(order).length > 0
+  return isLinked ? order.id : toEntry(reader, order, hasDiscounts)
+}
+
 /** Returns the entries of the orders with these log indexes. */
 function readBlock(reader: Reader, indexes: number[], hasDiscounts: boolean): Entry[] {
   const list = JSON.stringify(indexes)
   const { stamp } = reader.one<{ stamp: string }>(stampSql, list)!
   const block = readCached(reader, `orders ${indexes[0]} ${hasDiscounts}`, `${list} ${stamp}`, () =>
-    reader.all<{ json: string }>(ordersSql, hasDiscounts ? 1 : 0, list).map(({ json }): Entry | OrderId => {
-      if (json.startsWith('[')) return { sales: getPlainSales(parsePlainOrder(json)), isCounted: true }
-      const order = parseOrder(json)
-      // An exchange and its original order depend on each other, and the stamp may cover only one of them.
-      const isLinked = order.exchangeFor !== undefined || listExchanges(order).length > 0
-      return isLinked ? order.id : toEntry(reader, order, hasDiscounts)
-    }),
+    reader
+      .all<{ json: string }>(ordersSql, hasDiscounts ? 1 : 0, list)
+      .flatMap(({ json }) => parseEntry(reader, json, hasDiscounts) ?? []),
   )
   return block.map((one) =>
     typeof one === 'string' ? toEntry(reader, readOrder(reader, one), hasDiscounts) : one,

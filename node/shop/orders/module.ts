@@ -13,6 +13,7 @@ import { createBalanceService } from './balances/balance-service.ts'
 import { DeadlineTable } from './changes/deadlines-table.ts'
 import { expireUnpaidOrders } from './changes/expiry.ts'
 import { orderCommands } from './commands.ts'
+import { fillFacts } from './facts/filling.ts'
 import { observeOwnLocale } from './former-locales.ts'
 import { findFirstCurrent } from './ledger/ledger.ts'
 import { getOrderAtRevision } from './ledger/state-machine.ts'
@@ -46,6 +47,7 @@ export const ordersModule = defineModule({
     order_contacts: 'voters',
     order_hours: 'voters',
     order_balances: 'voters',
+    order_facts: 'voters',
     order_texts: 'voters',
     order_keys: 'voters',
     uninvoiced_orders: 'voters',
@@ -57,6 +59,7 @@ export const ordersModule = defineModule({
   },
   meta: {
     former_locales: 'voters',
+    order_facts_from: 'voters',
     order_number: 'voters',
     review_index: 'voters',
     orders_digest: { scope: 'voters', scrub: false },
@@ -183,6 +186,14 @@ export const ordersModule = defineModule({
         additive: `CREATE INDEX open_preorders ON orders (status) WHERE status IN ('placed', 'paid')
           AND instr(json, '"releaseDate"') AND instr(json, '"requiresShipping":false')`,
       },
+      {
+        level: 5,
+        additive: `CREATE TABLE order_facts (
+            log_index INTEGER NOT NULL, name TEXT NOT NULL, value TEXT NOT NULL,
+            PRIMARY KEY (log_index, name, value)
+          ) WITHOUT ROWID;
+          CREATE INDEX order_facts_by_name ON order_facts (name, value);`,
+      },
     ],
     local: [
       `CREATE TABLE outbox (
@@ -213,7 +224,7 @@ export const ordersModule = defineModule({
   localRows: (database) => ({ outbox: new OutboxTable(database) }),
   rpcs: [orderPlaceRpc, pendingOrdersRpc],
   changes: [orderOutcomeChanges],
-  commands: [...orderCommands, indexOrders],
+  commands: [...orderCommands, indexOrders, fillFacts],
   events: {
     types: orderEventTypes,
     payload: {

@@ -14,6 +14,7 @@ import { assert } from '#util/errors.ts'
 import type { Digest, LogIndex, OrderId, Tag, UserId } from '#util/ids.ts'
 import { putBalance } from './balances/order-balances.ts'
 import type { DeadlineTable } from './changes/deadlines-table.ts'
+import { FactTable } from './facts/facts-table.ts'
 import type { GiftCardHooks } from './gift-card-hooks.ts'
 import { getRevision } from './ledger/history.ts'
 import { isInReview, putInReview } from './ledger/holds.ts'
@@ -28,15 +29,7 @@ import { hasNoAccount, readFirstSlice } from './reads/order-pages.ts'
 import type { CommittedPage, OrderPageQuery } from './requests.ts'
 import { ReviewTable } from './review/review-table.ts'
 import { OrderIndex } from './search/order-index.ts'
-import {
-  contactEmail,
-  formerLocale,
-  mayAwaitDownload,
-  parseOrder,
-  toOrder,
-  valueOf,
-  type OrderRow,
-} from './stored-order.ts'
+import { contactEmail, formerLocale, parseOrder, toOrder, valueOf, type OrderRow } from './stored-order.ts'
 
 /**
  * The events about an order. Their subject is its id, and their subject version is its revision: the length
@@ -116,6 +109,12 @@ const selectOrder = `SELECT o.json, o.changed_index, c.contact, c.note, c.metada
   c.is_erasure_pending, ${formerLocale} AS former_locale
   FROM orders o LEFT JOIN order_contacts c USING (log_index)`
 
+/** Selects what a change needs to know of an order. `has_facts` saves an order without facts a statement. */
+const selectStored = `SELECT json, log_index,
+  EXISTS (SELECT 1 FROM order_facts WHERE order_facts.log_index = orders.log_index) AS has_facts
+  FROM orders WHERE id = ?`
+type StoredRow = { readonly json: string; readonly log_index: LogIndex; readonly has_facts: 0 | 1 }
+
 /** Returns the column `metadata` of `order_contacts`. */
 function encodeMetadata({ metadata, lineMetadata, editedMetadata }: OrderRecord): string | null {
   return (metadata ?? lineMetadata ?? editedMetadata)
@@ -130,6 +129,7 @@ const noOrders: OrdersState = { count: 0, digest: emptyDigest }
 export class OrderTable extends Table {
   readonly review: ReviewTable
   readonly index: OrderIndex
+  readonly facts: FactTable
   /** The module of gift cards sets this. A program without that module has no order that needs it. */
   giftCards: GiftCardHooks | undefined
   /**
@@ -162,6 +162,7 @@ export class OrderTable extends Table {
     super(database)
     this.review = new ReviewTable(database)
     this.index = new OrderIndex(database)
+    this.facts = new FactTable(database)
     this.#appendEvent = appendEvent
     this.#timelines = timelines
   }
@@ -244,6 +245,8 @@ export class OrderTable extends Table {
       json,
     )
     this.#tally(order, json, 1)
+    if (this.state().count === 1) this.facts.begin(index)
+    this.facts.put(order, index, false)
     this.#newest.invalidate()
     this.appendEvent(order, order.number === null ? order.status : 'placed')
     if (Object.keys(pickPersonalData(order)).length === 0 && !hasOffer(order)) return
@@ -297,7 +300,8 @@ export class OrderTable extends Table {
 
   /** Returns an order without its personal data. */
   #readStored(id: OrderId): OrderRecord | null {
-    return this.connection.oneJson('SELECT json FROM orders WHERE id = ?', id)
+    const json = this.connection.oneValue<string>('SELECT json FROM orders WHERE id = ?', id)
+    return json === null ? null : parseOrder(json)
   }
 
   /** Stores a changed order, and appends its event. */
@@ -311,8 +315,9 @@ export class OrderTable extends Table {
    * other nodes don't see the order as changed.
    */
   rewrite(order: OrderRecord, index: LogIndex | null): void {
-    const stored = this.connection.oneValue<string>('SELECT json FROM orders WHERE id = ?', order.id)
-    assert(stored !== null, 'only a stored order changes')
+    const row = this.connection.one<StoredRow>(selectStored, order.id)
+    assert(row !== undefined, 'only a stored order changes')
+    const stored = row.json
     const before = parseOrder(stored)
     // An "offer" is a shipping rate or a tax exemption that an extension has supplied. Its texts may be
     // personal, so omit them if the order's contact has been erased. A command may have read the order,
@@ -324,6 +329,7 @@ export class OrderTable extends Table {
     const sql =
       'UPDATE orders SET status = ?, changed_index = ifnull(?, changed_index), json = ? WHERE id = ?'
     this.connection.run(sql, order.status, index, json, order.id)
+    this.facts.put(order, row.log_index, row.has_facts === 1)
     this.index.refresh(order.id)
     this.#newest.invalidate()
     this.touch(order.id)
@@ -381,12 +387,6 @@ export class OrderTable extends Table {
       CROSS JOIN orders USING (log_index)
       WHERE ${contactEmail} = lower(?) AND ${hasNoAccount} LIMIT ?`
     return this.connection.column<OrderId>(sql, email, limit)
-  }
-
-  /** Returns the open orders that may have a pre-ordered download. */
-  listPreordered(): OrderId[] {
-    const sql = `SELECT id FROM orders INDEXED BY open_preorders WHERE ${mayAwaitDownload}`
-    return this.connection.column<OrderId>(sql)
   }
 
   /** Returns an order that is known to exist, such as the original order of an exchange. */

@@ -37,6 +37,7 @@ import {
   updateOrderMetadata,
   collectOrder,
 } from './commands.ts'
+import { startFillingFacts } from './facts/filling.ts'
 import { listEventsOf } from './ledger/events.ts'
 import { getRevision } from './ledger/history.ts'
 import { isInReview } from './ledger/holds.ts'
@@ -142,6 +143,7 @@ export class OrderService {
     issueHeldInvoices(this.#context)
     completeReleased(this.#context, this.awaitsDownload)
     startIndexing(this.#context)
+    startFillingFacts(this.#context)
     watchLastUnits(this.#context)
   }
 

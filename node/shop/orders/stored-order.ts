@@ -1,7 +1,7 @@
 /**
  * Everything that knows how an order is stored: the decoder of the column `orders.json`, and the SQL that
  * looks into that column. An expression that an index uses must match the index in `module.ts`, or SQLite
- * can't use it.
+ * can't use it. The SQL only extracts single fields. Whatever else a query needs is a fact (`facts/`).
  */
 
 import type { Contact } from '#crdt/order-details.ts'
@@ -64,9 +64,6 @@ export const createdAt = valueOf('createdAt')
 export const periodSql = `SELECT log_index FROM orders INDEXED BY orders_by_created
   WHERE ${createdAt} >= ? AND ${createdAt} < ?`
 
-/** The SQL for the `conversion` of an order as JSON. It is null for an order in the shop's own currency. */
-export const conversion = `iif(json GLOB '*version":{*', json -> 'conversion', NULL)`
-
 /**
  * A SQL fragment for a contact's lowercase e-mail address, to be followed by `= ?`. It repeats the conditions
  * of the partial index `order_contacts_by_email`, so that SQLite can use that index.
@@ -94,21 +91,6 @@ export const isListed = `(status NOT IN ('cancelled', 'refused') OR json ->> 'is
 export const isShippedUnpaid = `status = 'shipped'
   AND ifnull(json_extract(json, '$.payment'), 'partially-paid') = 'partially-paid'`
 
-/** A SQL condition for orders that are no longer open, but need attention. */
-export const isUnresolved = `status IN ('shipped', 'cancelled', 'refunded')
-  AND (json_extract(json, '$.payment') = 'repayment-due'
-  OR instr(json_extract(json, '$.holds'), 'disputed') OR instr(json_extract(json, '$.holds'), 'overshipped')
-  OR instr(json_extract(json, '$.holds'), 'possible-duplicate'))`
-
-/**
- * A SQL condition for the orders that have a discount code or a promotion, without their exchanges. Its
- * parameters are the code as JSON, and the code twice. The first one only saves time: most orders don't
- * contain the code at all, and need not be parsed.
- */
-export const hasDiscount = `instr(orders.json, ?)
-    AND (orders.json ->> '$.quote.discountCode.code' = ? OR (orders.json ->> 'exchangeFor' IS NULL
-    AND ? IN (SELECT value ->> 'code' FROM json_each(orders.json, '$.quote.promotions'))))`
-
 /**
  * A SQL condition for unpaid orders that only their shopper can move on. It leaves out an order that is
  * partly paid or being packed, or whose payment the provider is processing. It keeps an order that waits for
@@ -116,10 +98,6 @@ export const hasDiscount = `instr(orders.json, ?)
  */
 export const waitsForShopper = `coalesce(orders.json ->> 'payment', orders.json ->> 'packedAt') IS NULL
   AND (orders.json ->> 'isPaymentProcessing' IS NULL OR orders.json ->> 'isShopperActionNeeded')`
-
-/** A SQL condition for the open orders that may have a pre-ordered download. The index `open_preorders` has them. */
-export const mayAwaitDownload = `status IN ('placed', 'paid')
-  AND instr(json, '"releaseDate"') AND instr(json, '"requiresShipping":false')`
 
 /** Returns the SQL for a field of an order's shipping method. */
 export function methodField(field: 'name' | 'pickup'): string {
@@ -133,20 +111,9 @@ export function methodField(field: 'name' | 'pickup'): string {
 export const lacksInvoice = `status IN ('paid', 'shipped') AND json ->> 'total' > 0
   AND (SELECT count(*) FROM invoices WHERE "order" = orders.id) <= ifnull(json ->> 'voidedDocuments', 0)`
 
-/**
- * A SQL condition for every order whose units or amounts may differ from its stored lines, and for every
- * exchange. It searches the text, which is faster than walking the history. `GLOB` skips ahead to a pattern's
- * first character, so the patterns for `overshipped` and `exchangeFor` begin at a rare letter.
- */
-export const mayBeAdjusted = `(status = 'refunded' OR json GLOB '*credit":*' OR json GLOB '*vershipped":*'
-  OR json GLOB '*xchangeFor":*')`
-
-/** A SQL condition for every order that has or had a discount code or a promotion. */
-export const mayHaveDiscount = `(instr(json, '"discountCode":{') OR instr(json, '"promotions":'))`
-
 /** An order's lines and their prices, without its history. */
 export type PlainOrder = Pick<OrderRecord, 'lines' | 'catalogVersion' | 'conversion'> & {
-  readonly quote?: Pick<Totals, 'lines' | 'taxes' | 'pricesIncludeTax'>
+  readonly quote?: Pick<Totals, 'lines' | 'taxes' | 'pricesIncludeTax'> | undefined
 }
 
 /** The SQL for a `PlainOrder`. Reading it takes half as long as reading the whole order. */

@@ -1,10 +1,10 @@
 /** The one rule for whether the shop still has to deal with an order, and so needs to know its customer. */
 
 import { z } from 'zod'
+import type { OrderId } from '#util/ids.ts'
 import { hasHold, isInReview } from './ledger/holds.ts'
 import { isOpenStatus, isUnpaid } from './ledger/ledger.ts'
 import type { OrderRecord } from './order.ts'
-import type { OrderRows } from './orders-table.ts'
 
 /**
  * The kinds of unfinished business:
@@ -39,8 +39,19 @@ function awaitsPayment(order: OrderRecord): boolean {
   return (order.paymentMethod ?? order.payment) !== undefined && isUnpaid(order)
 }
 
+/** Returns whether an order has the unfinished business `dispute`. */
+export function hasDispute(order: OrderRecord): boolean {
+  return (['disputed', 'overshipped', 'possible-duplicate'] as const).some((hold) => hasHold(order, hold))
+}
+
+/** The tables that hold business outside of an order's own row. */
+type Tables = {
+  readonly orders: { readonly hasOpenRequest?: (id: OrderId) => boolean }
+  readonly invoices: { isHeld(id: OrderId): boolean }
+}
+
 /** Returns an order's unfinished business. The order is **closed** while it has none. */
-export function listUnfinishedBusiness({ orders, invoices }: OrderRows, order: OrderRecord): Business[] {
+export function listUnfinishedBusiness({ orders, invoices }: Tables, order: OrderRecord): Business[] {
   const isUnfinished: Record<Business, boolean> = {
     delivery: isOpenStatus(order.status),
     pickup: order.awaitsPickup === true,
@@ -48,7 +59,7 @@ export function listUnfinishedBusiness({ orders, invoices }: OrderRows, order: O
     payment: awaitsPayment(order),
     refund: order.payment === 'refund-due',
     request: orders.hasOpenRequest?.(order.id) === true,
-    dispute: (['disputed', 'overshipped', 'possible-duplicate'] as const).some((one) => hasHold(order, one)),
+    dispute: hasDispute(order),
     invoice: invoices.isHeld(order.id) || (isInReview(order) && order.withheldDocuments?.[0] === 0),
   }
   return businessSchema.options.filter((business) => isUnfinished[business])

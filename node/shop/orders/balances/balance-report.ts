@@ -2,9 +2,8 @@ import type { Reader, Report, Steps } from '#node/core/state/reports/report.ts'
 import { toBookAmount } from '#node/shop/currency/conversion.ts'
 import { bookOrderAmount } from '#node/shop/orders/ledger/books.ts'
 import { sumCredits } from '#node/shop/orders/ledger/credits.ts'
-import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { indexedThrough } from '#node/shop/orders/search/order-texts.ts'
-import { createdAt, lacksInvoice } from '#node/shop/orders/stored-order.ts'
+import { createdAt, lacksInvoice, parseOrder } from '#node/shop/orders/stored-order.ts'
 import { ascending } from '#util/comparators.ts'
 import { scanBalances } from './balance-scan.ts'
 import type { BalancePeriod, Balances } from './balances.ts'
@@ -31,7 +30,7 @@ function* findUninvoiced(reader: Reader, { from, to }: BalancePeriod): Steps<Bal
   const found: Balances['uninvoiced'] = { orders: 0, amount: 0, first: [] }
   for (let start = from; start < to;) {
     const end = reader.oneValue<string>(stepEndSql, start, to) ?? to
-    for (const order of reader.allJson<OrderRecord>(uninvoicedSql, start, end)) {
+    for (const order of reader.column<string>(uninvoicedSql, start, end).map(parseOrder)) {
       found.orders += 1
       found.amount += bookOrderAmount(order, order.total - sumCredits(order))
       if (found.first.length < namedOrdersMax) found.first.push({ id: order.id, number: order.number! })

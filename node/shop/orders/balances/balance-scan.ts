@@ -5,11 +5,12 @@
 
 import type { Reader } from '#node/core/state/reports/report.ts'
 import type { SellingCurrency } from '#node/shop/currency/conversion.ts'
+import { mayHaveFact } from '#node/shop/orders/facts/fact-sql.ts'
 import { listEvents } from '#node/shop/orders/ledger/events.ts'
 import { getLedger } from '#node/shop/orders/ledger/ledger.ts'
 import { getOrderAtRevision } from '#node/shop/orders/ledger/state-machine.ts'
 import type { OrderStatus } from '#node/shop/orders/order.ts'
-import { conversion, parseOrder } from '#node/shop/orders/stored-order.ts'
+import { parseOrder, valueOf } from '#node/shop/orders/stored-order.ts'
 import type { LogIndex } from '#util/ids.ts'
 import type { BalanceKind } from './balances.ts'
 
@@ -23,7 +24,9 @@ const candidatesPerStep = 500
 const stepEndSql = `SELECT max(log_index) FROM
   (SELECT log_index FROM order_balances WHERE log_index > ? ORDER BY log_index LIMIT ${rowsPerStep})`
 const candidatesSql = `SELECT log_index AS "index", status, iif(changed_at < ?, balance, NULL) AS balance,
-    (SELECT ${conversion} FROM orders WHERE orders.log_index = order_balances.log_index) AS conversion
+    iif(${mayHaveFact('order_balances', 'converted')},
+      (SELECT ${valueOf('conversion')} FROM orders WHERE orders.log_index = order_balances.log_index),
+      NULL) AS conversion
   FROM order_balances WHERE log_index > ? AND log_index <= ? AND placed_at < ?
     AND (changed_at >= ? OR balance IS NOT 0) ORDER BY log_index LIMIT ${candidatesPerStep}`
 

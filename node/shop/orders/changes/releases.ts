@@ -43,7 +43,7 @@ export function completeReleased(
 ): void {
   const { clock, failedItems, log, shop } = context
   const complete = async (): Promise<void> => {
-    for (const id of log.mayRunJobs() ? shop.orders.listPreordered() : []) {
+    for (const id of log.mayRunJobs() ? shop.orders.facts.listPreordered() : []) {
       await yieldToEventLoop(clock)
       await failedItems.attemptAsync(`order.complete: ${id}`, async () => {
         const order = shop.orders.get(id)

@@ -9,6 +9,10 @@ import type { Timeline } from '#node/core/cluster/timelines/timeline.ts'
 import type { Value } from '#node/core/sqlite/connection.ts'
 import { decodeCursor, encodeCursor } from '#node/core/sqlite/cursor.ts'
 import type { Reader, Report, Steps } from '#node/core/state/reports/report.ts'
+import { hasUnfilled, listDownloadOrders } from '#node/shop/orders/facts/fact-lists.ts'
+import { factCheck, filledFrom } from '#node/shop/orders/facts/fact-sql.ts'
+import { hasFact, type Fact, type FactName } from '#node/shop/orders/facts/facts.ts'
+import { unresolvedKey } from '#node/shop/orders/facts/released-indexes.ts'
 import { isUnpaid } from '#node/shop/orders/ledger/ledger.ts'
 import { parseOrderNumber } from '#node/shop/orders/order-number.ts'
 import { paymentMethodSchema } from '#node/shop/orders/payment-methods.ts'
@@ -18,10 +22,8 @@ import {
   contactEmail,
   createdAt,
   dueMethod,
-  hasDiscount,
   isListed,
   isShippedUnpaid,
-  isUnresolved,
   parseOrder,
   typeOf,
   valueOf,
@@ -32,7 +34,6 @@ import {
 } from '#node/shop/orders/stored-order.ts'
 import { foldEmail } from '#util/email.ts'
 import type { LogIndex } from '#util/ids.ts'
-import { awaitsOnlyDownload, hasNothingToShip, listUndeliverableOrders } from './downloads.ts'
 import { listLastUnitOrders } from './last-units.ts'
 
 /**
@@ -62,8 +63,9 @@ export const owner = 'ifnull((SELECT account FROM linked_guests WHERE guest = us
  */
 export const hasNoAccount = `NOT EXISTS (SELECT 1 FROM accounts WHERE accounts.id = ${owner})`
 
-type Filter = {
-  readonly table?: 'order_contacts'
+/** The orders that one index lists. */
+type Source = {
+  readonly table?: 'order_contacts' | 'order_facts'
   /** Null for the primary key. */
   readonly index: string | null
   /**
@@ -72,11 +74,17 @@ type Filter = {
    */
   readonly expression: string
   readonly keys: readonly Value[]
+  /** The parameters of `expression`. */
+  readonly parameters?: readonly Value[]
+  /** Limits the source to the orders before this log index. */
+  readonly before?: LogIndex
+}
+type Filter = Source & {
   /** The same filter as a condition on one order, and its parameters. */
   readonly check: string
   readonly values: readonly Value[]
-  /** A second filter, whose matches are added to this filter's. */
-  readonly other?: Filter
+  /** A second source, whose orders are added to this filter's. */
+  readonly other?: Source
 }
 type Query = OrderPageQuery & { readonly timeline: Timeline | null }
 /**
@@ -88,7 +96,7 @@ type Position = { pass: Pass; cursor: string | undefined }
 type Conditions = { readonly filters: readonly Filter[]; readonly search: OrderSearch | null }
 type Scan = {
   readonly limit: number
-  readonly after?: Value | undefined
+  readonly after?: LogIndex
   readonly oldest?: boolean
 }
 type FilterQuery = Pick<
@@ -122,8 +130,10 @@ function toOpenFilter(
   }[open]
   const expression = `${arePickups ? isOpenPickup : isOpen} AND ${dueMethod}`
   const hasKey = `${expression} IN (${keys.map(() => '?').join(', ')})`
-  const check = open === 'to-ship' ? `${hasKey} AND NOT ${awaitsOnlyDownload}` : hasKey
-  return { index: arePickups ? 'open_pickups' : 'open_orders', expression, keys, check, values: keys }
+  const index = arePickups ? 'open_pickups' : 'open_orders'
+  if (open !== 'to-ship') return { index, expression, keys, check: hasKey, values: keys }
+  const values = [...keys, 'only-download', '', 'only-download', '']
+  return { index, expression, keys, check: `${hasKey} AND NOT ${factCheck}`, values }
 }
 
 /**
@@ -139,17 +149,22 @@ const shippedUnpaidFilter: Filter = {
   values: [],
 }
 
-/**
- * Matches orders that are no longer open, but need attention. They all have a number, so they share the index
- * key `text`, and the index lists them in log order.
- */
-const unresolvedFilter: Filter = {
-  index: 'unresolved_orders',
-  expression: `${isUnresolved} AND ${typeOf('number')}`,
-  keys: ['text'],
-  check: isUnresolved,
-  values: [],
+/** Returns the filter for a fact. `unfilled` finds the candidates among the orders that are not filled. */
+function toFactFilter(reader: Reader, [name, value]: Fact, unfilled: Source): Filter {
+  return {
+    table: 'order_facts',
+    index: 'order_facts_by_name',
+    expression: 'name = ? AND value',
+    parameters: [name],
+    keys: [value],
+    check: factCheck,
+    values: [name, value, name, value],
+    other: { ...unfilled, before: reader.number(`SELECT ${filledFrom}`) },
+  }
 }
+
+const unresolvedSource: Source = { index: 'unresolved_orders', expression: unresolvedKey, keys: ['text'] }
+const allOrders: Source = { index: null, expression: '1', keys: [1] }
 
 function toEmailFilter(email: string): Filter {
   const check = `EXISTS (SELECT 1 FROM order_contacts
@@ -193,7 +208,7 @@ function toListFilter(keys: readonly LogIndex[]): Filter {
 
 /** Returns a filter for orders that no index lists. It walks the primary key. */
 function toScanFilter(check: string, ...values: Value[]): Filter {
-  return { index: null, expression: '1', keys: [1], check, values }
+  return { ...allOrders, check, values }
 }
 
 /** Returns the filters of a query, other than its period, its search text and `undeliverable`. */
@@ -206,15 +221,14 @@ function toFilters(reader: Reader, query: FilterQuery): Filter[] {
   if (user !== undefined) filters.push(toUserFilter(reader, user, query))
   if (email !== undefined) filters.push(toEmailFilter(email))
   if (open === 'shipped-unpaid') filters.push(shippedUnpaidFilter)
-  else if (open === 'unresolved') filters.push(unresolvedFilter)
+  else if (open === 'unresolved') filters.push(toFactFilter(reader, ['unresolved', ''], unresolvedSource))
   else if (open === 'last-units') filters.push(toListFilter(listLastUnitOrders(reader)))
   else if (open === 'awaiting-return') add('orders_awaiting_return', typeOf('awaitsReturn'), 'true')
   else if (open !== undefined) filters.push(toOpenFilter(open, pickup === 'to-collect'))
   if (query.review) add('orders_in_review', typeOf('publishedRevision'), 'integer')
   if (payment !== undefined) add('orders_by_payment', valueOf('payment'), payment)
   if (status !== undefined) add('orders_by_status', 'status', status)
-  if (discount !== undefined)
-    filters.push(toScanFilter(hasDiscount, JSON.stringify(discount), discount, discount))
+  if (discount !== undefined) filters.push(toFactFilter(reader, ['discount', discount], allOrders))
   if (shippingMethod !== undefined) filters.push(toScanFilter(`${methodField('name')} = ?`, shippingMethod))
   // A pickup is to collect while goods are ready, and also while it is open.
   const orOpen = {
@@ -245,10 +259,14 @@ function scanByLogIndex(reader: Reader, filter: Filter | undefined, scan: Scan):
     return reader.numbers(`SELECT log_index FROM orders NOT INDEXED WHERE ${range}`, start, limit)
   const found = [filter, filter.other ?? []]
     .flat()
-    .flatMap(({ table = 'orders', index, expression, keys }) => {
+    .flatMap(({ table = 'orders', index, expression, parameters = [], keys, before = Infinity }) => {
       const sql = `SELECT log_index FROM ${table} ${toIndexClause(index)}
         WHERE ${expression} = ? AND ${range}`
-      return keys.flatMap((key) => reader.numbers(sql, key, start, limit))
+      return keys
+        .flatMap((key) =>
+          reader.numbers(sql, ...parameters, key, oldest ? start : Math.min(start, before), limit),
+        )
+        .filter((logIndex) => logIndex < before)
     })
   return [...new Set(found)].sort((one, other) => (oldest ? one - other : other - one)).slice(0, limit)
 }
@@ -353,8 +371,9 @@ function readSlice(reader: Reader, { filters, search }: Conditions, query: Query
 }
 
 /** Answers the part of a filter's `check` that no column answers. */
-function accepts(json: string, question?: 'unpaid'): boolean {
-  return question === 'unpaid' ? isUnpaid(parseOrder(json)) : hasNothingToShip(json)
+function accepts(json: string, question: FactName | 'unpaid', value?: string): boolean {
+  const order = parseOrder(json)
+  return question === 'unpaid' ? isUnpaid(order) : hasFact(order, question, value)
 }
 
 /** Returns the first `limit` of the given orders that pass the filters. */
@@ -405,7 +424,7 @@ function findStart({ q, cursor }: Query): Position {
  */
 function* readMatches(reader: Reader, query: Query, search: OrderSearch | null): Steps<CommittedPage> {
   const filters = toFilters(reader, query)
-  if (query.undeliverable) filters.push(toListFilter(yield* listUndeliverableOrders(reader)))
+  if (query.undeliverable) filters.push(toListFilter((yield* listDownloadOrders(reader)).undeliverable))
   if (search?.named) filters.unshift(toListFilter(search.named))
   // If the search text is an order's number, list that order first. Thousands of other orders may contain the
   // same digits somewhere.
@@ -416,8 +435,10 @@ function* readMatches(reader: Reader, query: Query, search: OrderSearch | null):
     (within === 'customer' ? customerPrefix : '') + encodeCursorAfter(reader, query, after)
   let last: Parameters<typeof toNext> = [null, pass]
   let sizeBytes = 0
+  // Keep the slices short while they have to parse their orders.
+  const isSlow = search?.isIndexing || (query.discount !== undefined && hasUnfilled(reader))
   for (let slices = 1; ; slices += 1) {
-    const limit = slices === 1 || search?.isIndexing ? sliceLengths.first : sliceLengths.later
+    const limit = slices === 1 || isSlow ? sliceLengths.first : sliceLengths.later
     const { found, end } = readSlice(reader, { filters, search }, { ...query, cursor, limit }, pass)
     const others = found.filter((index) => index !== numbered)
     // Ask for one more match than fits on the page, to find out whether there is a next page.
@@ -458,7 +479,7 @@ export function readFirstSlice(reader: Reader, query: Query): CommittedPage {
  */
 export function countOrders(
   reader: Reader,
-  query: Pick<FilterQuery, 'open' | 'payment' | 'pickup'>,
+  query: Pick<FilterQuery, 'payment' | 'pickup'> & { readonly open?: Exclude<OpenOrders, 'unresolved'> },
   except: readonly LogIndex[] = [],
 ): number {
   const [{ index, expression, keys }] = toFilters(reader, query) as [Filter]

@@ -1,9 +1,9 @@
 import { chunk } from 'es-toolkit/array'
 import type { Reader, Report, Steps } from '#node/core/state/reports/report.ts'
+import { countUnresolved, listDownloadOrders } from '#node/shop/orders/facts/fact-lists.ts'
 import { isSale } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderStatus } from '#node/shop/orders/order.ts'
 import { createdAt, parseOrder, periodSql, typeOf } from '#node/shop/orders/stored-order.ts'
-import { listUndeliverableOrders, listWithNothingToShip } from './downloads.ts'
 import { hourLength, toHourSums } from './order-hours.ts'
 import { countOrders } from './order-pages.ts'
 import type { OrderSummary, SummaryQuery } from './summary-schemas.ts'
@@ -65,14 +65,14 @@ export const summaryReport: Report<SummaryQuery, OrderSummary> = {
     }
     yield* subtractExchanges(reader, hours, from)
     yield
-    const undeliverable = yield* listUndeliverableOrders(reader)
-    const downloads = yield* listWithNothingToShip(reader)
+    const unresolved = yield* countUnresolved(reader)
+    const { undeliverable, withNothingToShip: downloads } = yield* listDownloadOrders(reader)
     const toPrepare = countOrders(reader, { open: 'to-ship', pickup: 'to-collect' }, downloads)
     return {
       toShip: countOrders(reader, { open: 'to-ship' }, downloads) - toPrepare,
       toPrepare,
       onHold: countOrders(reader, { open: 'on-hold' }),
-      unresolved: countOrders(reader, { open: 'unresolved' }),
+      unresolved,
       awaitingPayment: countOrders(reader, { open: 'awaiting-payment' }),
       awaitingReturn: countOrders(reader, { open: 'awaiting-return' }),
       refundDue: countOrders(reader, { payment: 'refund-due' }),

@@ -69,7 +69,7 @@ test('storing a batch of orders writes their counters once', () => {
   )
 })
 
-test('stock, shipping, tax and a discount code add five SQL statements to placing an order', () => {
+test('stock, shipping, tax and a discount code add six SQL statements to placing an order', () => {
   const stores = memoryStores()
   const { shop } = stores
   const stateMachine = new TestStateMachine(shop).begin()
@@ -114,8 +114,8 @@ test('stock, shipping, tax and a discount code add five SQL statements to placin
     }
   })
   // The one order that leaves five units or fewer also marks the stock as low, with four statements.
-  // Four more fill the caches that the previous batch has reset.
-  expect(statements()).toHaveLength(10 * (16 + 5) + 4 + 4)
+  // Five more fill the caches that the previous batch has reset.
+  expect(statements()).toHaveLength(10 * (16 + 6) + 4 + 5)
   expect(shop.stock.get(variant)?.quantity).toBe(1)
   expect(shop.discounts.get('FLASH')?.uses).toBe(11)
 })

@@ -81,9 +81,13 @@ describe('orders with unfinished business', needs(chromium), () => {
 
   test('the dashboard leads to the order of a deleted download', async () => {
     const id = await createPaid('ALBUM')
-    await call('products/album', { method: 'DELETE' })
     const { page, errors } = await shop.visit()
     await logInToAdmin(page)
+    await page.goto('/admin/orders')
+    await page.click('.order-tabs summary')
+    await page.click('.order-tabs a[href*="open=any"]')
+    await inspect(page, 'all-open', 'All open', 'Album')
+    await call('products/album', { method: 'DELETE' })
     await page.goto('/admin')
     await inspect(page, 'undeliverable-dashboard', '1 order waits for a download that was deleted')
     await page.goto('/admin/orders?status=paid')

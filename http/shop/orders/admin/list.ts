@@ -122,6 +122,7 @@ const statusTabs: readonly StatusTab[] = [
   { label: msg('Undeliverable'), list: { undeliverable: 'true' }, count: 'undeliverable' },
   { label: msg('Shipped'), list: { status: 'shipped' }, isPermanent: true },
   { label: msg('All'), list: {}, isPermanent: true },
+  { label: msg('All open'), list: { open: 'any' } },
   { label: msg('Ready for pickup'), list: { pickup: 'ready' } },
   { label: msg('Shipped, unpaid'), list: { open: 'shipped-unpaid' } },
   { label: msg('Unpaid, with last units'), list: { open: 'last-units' } },

@@ -197,9 +197,8 @@ const eventReaders = ['node/shop/', 'http/shop/', 'http/ops/extensions/', 'featu
 /** The parts of that code which may read a property named `history`. */
 const historyReaders = [
   'node/shop/orders/ledger/',
-  // The API returns the entries as they are stored, and the public view of an order copies them.
+  // The API's field has the same name.
   'http/shop/orders/serializers.ts',
-  'http/shop/orders/public-order.ts',
   // This code reads another history: that of products, or of deliveries.
   'node/shop/{catalog,webhooks}/',
   'node/shop/mail/{channel,mailer,troubles}.ts',

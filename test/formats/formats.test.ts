@@ -37,6 +37,8 @@ import { joinTokenRecords } from '#node/ops/join-tokens/join-tokens.ts'
 import { vendorRecords } from '#node/shop/catalog/vendors.ts'
 import { collectionRecords } from '#node/shop/collections/collection.ts'
 import { pageRecords } from '#node/shop/content/content-page.ts'
+import { entrySchema as orderEntrySchema } from '#node/shop/orders/ledger/entry.ts'
+import { orderRecordSchema } from '#node/shop/orders/order.ts'
 import type { Setting } from '#node/shop/settings/setting.ts'
 import { apiKeyRecords, apiKeyUseRecords } from '#node/shop/staff/api-key.ts'
 import { staffSetting, personRecords } from '#node/shop/staff/person.ts'
@@ -63,7 +65,12 @@ function toJsonSchema(schema: z.ZodType, { isStored = false } = {}): unknown {
   const { $schema: _, ...jsonSchema } = z.toJSONSchema(schema, {
     io: 'input',
     unrepresentable: 'any',
-    override: ({ jsonSchema: part }) => {
+    override: ({ zodSchema, jsonSchema: part }) => {
+      // Below feature level 5, every order is sent with the old shape of entries. `queries.txt` has the other once.
+      if (zodSchema === orderRecordSchema.shape.history && part.anyOf) {
+        Object.assign(part, part.anyOf[1])
+        delete part.anyOf
+      }
       delete part.description
       if (part.maximum === Number.MAX_SAFE_INTEGER) delete part.maximum
       if (isStored) for (const key of Object.keys(part)) if (limitKeywords.test(key)) delete part[key]
@@ -163,7 +170,10 @@ describe('the wire, log and disk formats', () => {
       [`${kind} request`, { level, body: toJsonSchema(request) }],
       [`${kind} response`, toJsonSchema(response, { isStored: true })],
     ])
-    await expectGolden('queries', entries)
+    await expectGolden('queries', [
+      ...entries,
+      ['(order entry)', toJsonSchema(orderEntrySchema, { isStored: true })],
+    ])
   })
 
   it('cart documents, with their bytes and hashes, match their golden file', async () => {

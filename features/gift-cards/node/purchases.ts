@@ -145,5 +145,5 @@ export function followPurchase(rows: GiftCardRows, { id }: OrderRecord, position
   if (Math.min(debt, unspent) === 0) return
   const plan = planTransition({ to: 'credited', amount: Math.min(debt, unspent) }, order)
   if (!('problem' in plan))
-    appendEntry(rows, order, { ...bySystem('credited', position.atMs), ...plan }, position)
+    appendEntry(rows, order, { ...bySystem('credited', position.atMs), credit: plan.credit! }, position)
 }

@@ -2,12 +2,13 @@
 
 import { sumBy } from 'es-toolkit/math'
 import type { z } from 'zod'
-import { getLatest, type EventKind } from '#node/shop/orders/ledger/events.ts'
+import type { EntryKind } from '#node/shop/orders/ledger/entry.ts'
+import { getLatest } from '#node/shop/orders/ledger/events.ts'
 import { isCardPurchase } from '#node/shop/orders/ledger/gift-cards.ts'
 import { isSale } from '#node/shop/orders/ledger/ledger.ts'
-import { countReturnable } from '#node/shop/orders/ledger/units.ts'
+import { countReturnable } from '#node/shop/orders/ledger/places.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
-import { isPickup } from '#node/shop/orders/shipments/fulfillment.ts'
+import { isPickup, isCollected } from '#node/shop/orders/shipments/fulfillment.ts'
 import { listShipments, sumByLine, type Shipment } from '#node/shop/orders/shipments/shipments.ts'
 import { dayMs } from '#util/durations.ts'
 import type { returnItemSchema, Withdrawal } from './withdrawal.ts'
@@ -18,15 +19,16 @@ export type ReturnItem = z.infer<typeof returnItemSchema>
 /**
  * Returns when a period of `days` ends for a shipment. The period begins on the day after the customer has got
  * the goods. For a parcel, that day is estimated with the shipping method's longest delivery time. For a pickup
- * that was not collected, the result is NaN, which is neither before nor after any time.
+ * that was not collected, the result is NaN, which is neither before nor after any time. A pickup from below
+ * feature level 4 has no day of its collection, and counts from the day on which it was ready.
  */
 export function findPeriodEndMs(
   order: OrderRecord,
-  { at, collectedAt = '' }: Pick<Shipment, 'at' | 'collectedAt'>,
+  { at, collectedAt }: Pick<Shipment, 'at' | 'collectedAt'>,
   days: number,
 ): number {
   const [start, deliveryDays = 0] = isPickup(order)
-    ? [collectedAt]
+    ? [collectedAt ?? (isCollected(order) ? at : '')]
     : [at, order.quote?.shippingMethod?.deliveryDays?.max]
   // oxlint-disable-next-line no-restricted-globals -- This reads no clock.
   return Date.parse(start) + (deliveryDays + 1 + days) * dayMs
@@ -56,7 +58,7 @@ function countKept(order: OrderRecord): number[] {
 }
 
 /** The kinds of events that settle a return: a refund, a credit and an exchange. */
-const settlingKinds = new Set<EventKind>(['refunded', 'refund-requested', 'credited', 'exchanged'])
+const settlingKinds = new Set<EntryKind>(['refunded', 'refund-requested', 'credited', 'exchanged'])
 
 /**
  * Returns how many of the customer's units of each line an order's latest event has refunded, credited or

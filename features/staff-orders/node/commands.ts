@@ -14,7 +14,6 @@ import {
   settleExchanges,
   update,
   settleAhead,
-  withOffset,
   withRepricing,
 } from '#node/shop/orders/changes/related-orders.ts'
 import { restartDeadline } from '#node/shop/orders/changes/reopening.ts'
@@ -35,8 +34,9 @@ import {
   withEntry,
 } from '#node/shop/orders/ledger/state-machine.ts'
 import { splitMetadata } from '#node/shop/orders/metadata.ts'
-import type { OrderItems, OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
+import type { OrderItems } from '#node/shop/orders/parts.ts'
 import { paymentMethodSchema } from '#node/shop/orders/payment-methods.ts'
 import { omitPersonalData } from '#node/shop/orders/personal-data.ts'
 import { insert, reportChange } from '#node/shop/orders/placing/insert.ts'
@@ -122,8 +122,8 @@ function reserve(tables: OrderRows, order: OrderRecord, plan: DraftPlan, index: 
  * Returns the metadata of each line of the order after the plan is applied, or undefined if no line has any.
  */
 function toLineMetadata({ base }: Subject, plan: DraftPlan): OrderRecord['lineMetadata'] {
-  const { items, parts, targets, keepsLines } = plan
-  const list = items.lines.map((_line, index) => (keepsLines && base!.lineMetadata?.[index]) || null)
+  const { items, parts, targets, replacesLines } = plan
+  const list = items.lines.map((_line, index) => (!replacesLines && base!.lineMetadata?.[index]) || null)
   for (const [index, { metadata = null }] of parts.entries()) list[targets[index]!] = metadata
   return list.some(Boolean) ? list : undefined
 }
@@ -136,8 +136,7 @@ function toNewOrder(
   atMs: number,
 ): OrderRecord {
   const at = formatInstant(atMs)
-
-  return {
+  const created: OrderRecord = {
     id,
     number: tables.orders.nextNumber(),
     user,
@@ -148,7 +147,7 @@ function toNewOrder(
     catalogVersion: tables.versions.current().version,
     createdAt: at,
     placedAt: at,
-    history: [createEntry('pending', { by }, atMs), createEntry('placed', { by }, atMs)],
+    history: [],
     ...omitUndefined({
       conversion,
       contact,
@@ -160,6 +159,7 @@ function toNewOrder(
     }),
     ...(base !== null && { exchangeFor: { order: base.id, number: base.number! } }),
   }
+  return withEntry(created, createEntry('pending', { by }, atMs), createEntry('placed', { by }, atMs))
 }
 
 /**
@@ -177,17 +177,17 @@ function payByReturn(
 ): OrderRecord {
   const first = base!
   const order = withHold(placed, 'withdrawn', hasHold(first, 'withdrawn'))
-  const entry = createEntry('credited', { by: getLatest(order).name }, position.atMs)
+  const entry = createEntry('exchanged', { by: getLatest(order).name }, position.atMs)
   const isReturn = isOpenStatus(first.status) || undefined
   const exchange = { order: order.id, number: order.number! }
   const { restock } = draft.exchange!
-  const returned = omitUndefined({ credit, restock, isReturn })
   // Unless staff say what has become of the returned items, the customer still has them.
-  const goods = { ...entry, ...(restock === undefined ? withAwaited(first, returned) : returned), exchange }
+  const { awaited } = restock === undefined ? withAwaited(first, { credit, isReturn }) : {}
+  const goods = { ...entry, credit: credit!, restock, isReturn, awaited, exchange }
   const { read } = tables.orders
   const withReturn = (amount: number): OrderRecord => {
     const before = withRepricing(read(first.id), repriced, position.atMs)
-    return withOffset(before, amount > 0 ? { ...goods, status: 'refunded', amount } : goods)
+    return withEntry(before, amount > 0 ? { ...goods, amount } : goods)
   }
   settleAhead(tables, [withReturn(0), order], repriced, position)
   const offsets = planOffsets(withVersions(read, [order, withReturn(0)]), order)
@@ -199,7 +199,7 @@ function payByReturn(
   storeChange(tables, first, billed, position)
   tables.orders.settleReturns?.(first, after, position.atMs, order.lines)
   if (amount <= 0) return order
-  return withEntry(order, { ...entry, status: 'paid', amount, exchange: order.exchangeFor })
+  return withEntry(order, { ...entry, kind: 'offset', amount, exchange: order.exchangeFor! })
 }
 
 /**
@@ -282,8 +282,12 @@ function applyEdit(
   if (before.packedAt !== undefined && !draft.ignorePacking)
     return reject({ problem: packedProblem, path: 'ignorePacking' }, before)
   const entry = { ...createEntry('edited', { by }, position.atMs), reference }
-  const keepsLines = plan.keepsLines || undefined
-  const edit = { ...entry, ...omitUndefined({ credit, keepsLines }), previous: pickItems(before) }
+  const edit = {
+    ...entry,
+    credit,
+    replacesLines: plan.replacesLines || undefined,
+    previous: pickItems(before),
+  }
   const items = toStoredItems(tables, plan.items)
   // Read the order anew each time, because `settleAhead` may add offsets to its history.
   const toEdited = (): OrderRecord => {
@@ -374,7 +378,7 @@ export const setPaymentMethod = command('order.set-payment-method', {
     const { confirmBy: _confirmBy, ...confirmed } = before
     tables.unpaid.delete(id)
     tables.deadlines.delete(id)
-    const entry = { ...createEntry('changed', body, position.atMs), paymentMethod }
+    const entry = { ...createEntry('method-changed', body, position.atMs), paymentMethod }
     const changed = restartDeadline(tables, withEntry({ ...confirmed, paymentMethod }, entry), position.atMs)
     const outcome = update(
       tables,

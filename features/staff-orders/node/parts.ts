@@ -9,8 +9,8 @@ import { getQuote, getRemainder } from '#node/shop/orders/ledger/credits.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { findLatest } from '#node/shop/orders/ledger/events.ts'
 import { listExchanges } from '#node/shop/orders/ledger/exchanges.ts'
+import { countReturnable } from '#node/shop/orders/ledger/places.ts'
 import { getOrderAtRevision } from '#node/shop/orders/ledger/state-machine.ts'
-import { countReturnable } from '#node/shop/orders/ledger/units.ts'
 import type { OrderRecord, OrderLine } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { sumByLine } from '#node/shop/orders/shipments/shipments.ts'
@@ -244,7 +244,7 @@ function listReturned(tables: OrderRows, order: OrderRecord, { id, exchangeFor }
 }
 
 /**
- * Returns how many units of each line an edit with `keepsLines` removed from the order. Units that only moved
+ * Returns how many units of each line an edit's credit removed from the order. Units that only moved
  * to another line, as in a change of size, don't count.
  */
 function countDropped(tables: OrderRows, before: OrderRecord, after: OrderRecord): number[] {

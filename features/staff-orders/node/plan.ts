@@ -17,9 +17,9 @@ import {
   withVersions,
 } from '#node/shop/orders/ledger/exchanges.ts'
 import { getAmountDue, getExpectedLedger, isSale, getCashLedger } from '#node/shop/orders/ledger/ledger.ts'
+import { countReturnable } from '#node/shop/orders/ledger/places.ts'
 import { alignTax, sumTotals, withShares } from '#node/shop/orders/ledger/repricing.ts'
 import { planTransition, withItems } from '#node/shop/orders/ledger/state-machine.ts'
-import { countReturnable } from '#node/shop/orders/ledger/units.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { toCustomer } from '#node/shop/orders/placing/pricing.ts'

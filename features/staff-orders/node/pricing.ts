@@ -10,8 +10,9 @@ import type { AppliedDiscount } from '#node/shop/discounts/discount.ts'
 import { getQuote, getRemainder, listCredits, listStoredCredits } from '#node/shop/orders/ledger/credits.ts'
 import { listEvents, listEventsOf } from '#node/shop/orders/ledger/events.ts'
 import type { HeldLine } from '#node/shop/orders/ledger/shared-code.ts'
-import type { OrderItems, OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
+import type { OrderItems } from '#node/shop/orders/parts.ts'
 import { countUnshipped, hasParcel, planFulfillment } from '#node/shop/orders/shipments/fulfillment.ts'
 import { isShipment } from '#node/shop/orders/shipments/shipments.ts'
 import { hasRates } from '#node/shop/quotes/checkout-settings.ts'
@@ -46,10 +47,10 @@ export type PricedDraft = Pick<QuoteResult, 'shippingOptions' | 'shippingProblem
   readonly items: OrderItems & { readonly quote: Quote }
   readonly targets: readonly number[]
   /**
-   * True if the edit keeps all stored lines: it only appends lines or increases quantities, and removes units
-   * through `credit`.
+   * True if the items begin anew. Otherwise an edit keeps all stored lines: it only appends lines or increases
+   * quantities, and removes units through `credit`.
    */
-  readonly keepsLines: boolean
+  readonly replacesLines: boolean
   readonly credit: Credit | undefined
   /** The lines outside the draft that share its discount code, with their new shares of the discount. */
   readonly beside: readonly HeldLine[]
@@ -436,7 +437,7 @@ function amend(order: OrderRecord, { parts, lines, start, wanted }: ReturnType<t
   const shippingMethod = start.shippingMethod ?? order.quote?.shippingMethod ?? null
   const items = toItems({ ...start, ...totals, shippingMethod }, appendLines(order, totals, targets, lines))
   const isEmpty = credit.lines.length === 0 && credit.shipping === null && credit.unassigned === undefined
-  return { items, targets, keepsLines: true, credit: isEmpty ? undefined : credit }
+  return { items, targets, replacesLines: false, credit: isEmpty ? undefined : credit }
 }
 
 /**
@@ -463,7 +464,7 @@ export function priceDraft(
     { lines: wanted.lines, shipping: wanted.shipping ?? start.shipping },
   )
   const items = toItems({ ...start, ...totals }, rest.lines)
-  return { ...rest, items, targets: [...rest.lines.keys()], keepsLines: false, credit: undefined }
+  return { ...rest, items, targets: [...rest.lines.keys()], replacesLines: true, credit: undefined }
 }
 
 /**

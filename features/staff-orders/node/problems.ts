@@ -10,13 +10,13 @@ import { isCardPurchase } from '#node/shop/orders/ledger/gift-cards.ts'
 import { getRevision } from '#node/shop/orders/ledger/history.ts'
 import { hasHold, isInReview, describeHolds } from '#node/shop/orders/ledger/holds.ts'
 import { isOpenStatus, isSale, isUnpaid } from '#node/shop/orders/ledger/ledger.ts'
+import { countReturnable } from '#node/shop/orders/ledger/places.ts'
 import {
   changesMax,
   getOrderAtRevision,
   tooManyChanges,
   findSizeProblem,
 } from '#node/shop/orders/ledger/state-machine.ts'
-import { countReturnable } from '#node/shop/orders/ledger/units.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { PaymentMethod } from '#node/shop/orders/payment-methods.ts'
 import { listUnshippedLines } from '#node/shop/orders/shipments/fulfillment.ts'

@@ -9,7 +9,7 @@ import { strongText } from '#http/core/ui/components.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import type { CartView } from '#node/shop/carts/cart.ts'
-import type { CardShare } from '#node/shop/orders/order.ts'
+import type { CardShare } from '#node/shop/orders/parts.ts'
 import type { OrderId, UserId } from '#util/ids.ts'
 
 /** A gift card's code in a request, as it was typed. */

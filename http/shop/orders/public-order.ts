@@ -6,8 +6,11 @@
  */
 
 import { mapValues } from 'es-toolkit/object'
+import type { HistoryEntry, EntryFields } from '#node/shop/orders/ledger/entry.ts'
+import { listEntries } from '#node/shop/orders/ledger/history.ts'
 import { omitOfferedTexts } from '#node/shop/orders/offered-texts.ts'
-import type { HistoryEntry, Hold, OrderItems, OrderRecord } from '#node/shop/orders/order.ts'
+import type { Hold, OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderItems } from '#node/shop/orders/parts.ts'
 import { listTrackingNumbers } from '#node/shop/orders/shipments/shipments.ts'
 import type { Tracking } from '#node/shop/orders/shipments/tracking.ts'
 import { toTracking } from './carriers.ts'
@@ -67,25 +70,27 @@ const quoteFields = [
  * balance and shipments.
  */
 const entryFields = [
-  'status',
+  'kind',
   'at',
   'by',
   'amount',
   'giftCards',
   'credit',
   'isReturn',
+  'awaited',
+  'returned',
+  'returnOf',
   'lines',
   'overshipped',
   'shipment',
+  'request',
+  'reverses',
   'voids',
   'isUnshipping',
-  'wasPending',
-  'isChargeback',
-  'isPaymentFailure',
-  'isCollected',
-  'keepsLines',
+  'replacesLines',
   'paymentMethod',
   'exchange',
+  'effects',
 ] as const
 /**
  * The holds (reasons why an order must not ship for now) that the shopper's order page explains. All other
@@ -106,14 +111,15 @@ function toPublicItems(items: OrderItems): OrderItems {
   }
 }
 
-function toPublicEntry(entry: HistoryEntry): HistoryEntry {
+function toPublicEntry(entry: EntryFields): HistoryEntry {
+  const { by, name, previous } = entry
   return {
     ...pick(entry, entryFields),
     // Keep `name` only on the system's entries, where it is the payment provider. On other entries it names a
     // staff member, which is not public.
-    name: entry.by === 'system' ? entry.name : undefined,
-    previous: entry.previous && toPublicItems(entry.previous),
-  }
+    name: by === 'system' ? name : undefined,
+    ...(previous && { previous: toPublicItems(previous) }),
+  } as HistoryEntry
 }
 
 /**
@@ -139,7 +145,7 @@ export function toPublicOrder(whole: OrderRecord): OrderRecord {
     // test guesses of it.
     bodyHash: '',
     holds: order.holds?.filter((hold) => shownHolds.includes(hold)),
-    history: order.history.map(toPublicEntry),
+    history: listEntries(order).map(toPublicEntry),
     tracking: mapValues(order.tracking ?? {}, toPublicTracking),
   }
 }

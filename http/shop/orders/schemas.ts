@@ -20,13 +20,13 @@ import { bankAccountSchema } from '#node/shop/currency/bank-account.ts'
 import { giftsSchema } from '#node/shop/discounts/discount.ts'
 import {
   orderPaymentSchema,
-  orderStatusSchema,
   holdSchema,
   refusalReasonSchema,
   unpaidLimitSchema,
   referenceLengthMax,
   cardPaymentsMax,
 } from '#node/shop/orders/order.ts'
+import { orderStatusSchema } from '#node/shop/orders/parts.ts'
 import { paymentMethodSchema } from '#node/shop/orders/payment-methods.ts'
 import { trackingLengthMax, trackingNumbersMax } from '#node/shop/orders/shipments/tracking.ts'
 import { lowQuantityMax } from '#node/shop/stock/stock.ts'

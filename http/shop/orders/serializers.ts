@@ -10,14 +10,15 @@ import { serializeTotals } from '#http/shop/quotes/serializers.ts'
 import { findCustomerTitle } from '#node/shop/orders/customer-texts.ts'
 import { getQuote } from '#node/shop/orders/ledger/credits.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
-import type { HasHistory } from '#node/shop/orders/ledger/events.ts'
-import { getRevision } from '#node/shop/orders/ledger/history.ts'
+import { getRevision, type HasHistory } from '#node/shop/orders/ledger/history.ts'
 import { hasHold } from '#node/shop/orders/ledger/holds.ts'
 import { getLedger } from '#node/shop/orders/ledger/ledger.ts'
 import { getConfirmationDeadline } from '#node/shop/orders/ledger/lifecycle.ts'
-import { countReturned } from '#node/shop/orders/ledger/units.ts'
+import { countReturned } from '#node/shop/orders/ledger/places.ts'
+import { publishHistory } from '#node/shop/orders/ledger/published.ts'
 import { getStaffMetadata } from '#node/shop/orders/metadata.ts'
-import type { OrderItems, OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderItems } from '#node/shop/orders/parts.ts'
 import type { OrderReadResult, OrderPage } from '#node/shop/orders/requests.ts'
 import { getAmountToCollect } from '#node/shop/orders/shipments/cash-on-delivery.ts'
 import { countUnshipped, isDelayed, awaitsPickup } from '#node/shop/orders/shipments/fulfillment.ts'
@@ -96,16 +97,14 @@ function withDelivery(order: OrderRecord, quote: Quote): Quote {
   return method && isDelayed(order) ? { ...quote, shippingMethod: { ...method, deliveryDays: null } } : quote
 }
 
-function serializeHistory({ history }: OrderRecord, currency: Currency): object[] {
-  return history.map(
-    ({ amount, credit, wasPending: _wasPending, request: _request, previous, giftCards, ...entry }) => ({
-      ...entry,
-      giftCards: giftCards?.map((card) => ({ ...card, amount: serializeMoney(card.amount, currency) })),
-      previous: previous && serializeItems(previous, currency),
-      amount: amount === undefined ? undefined : serializeMoney(amount, currency),
-      credit: credit && encode(creditResponse, credit, currency),
-    }),
-  )
+function serializeHistory(order: OrderRecord, currency: Currency) {
+  return publishHistory(order).map(({ amount, credit, previous, giftCards, ...entry }) => ({
+    ...entry,
+    giftCards: giftCards?.map((card) => ({ ...card, amount: serializeMoney(card.amount, currency) })),
+    previous: previous && serializeItems(previous, currency),
+    amount: amount === undefined ? undefined : serializeMoney(amount, currency),
+    credit: credit && encode(creditResponse, credit, currency),
+  }))
 }
 
 function withUrl<Tracked extends Tracking>(tracked: Tracked) {
@@ -187,15 +186,17 @@ export function serializeForShopper(shop: AppContext, stored: OrderRecord): obje
     editedMetadata: _edited,
     ...order
   } = translateOrder(shop, stored)
-  const history = order.history.map(
-    ({ name: _name, reference: _reference, restock: _restock, ...entry }) => entry,
-  )
   const {
     holds: _holds,
     exemptionProof: _proof,
+    history,
     ...serialized
-  } = serializeOrder({ ...order, history, customerTexts: undefined }, shop.node.catalog.currency())
-  return serialized
+  } = serializeOrder({ ...order, customerTexts: undefined }, shop.node.catalog.currency())
+  const entries = history as ReturnType<typeof serializeHistory>
+  return {
+    ...serialized,
+    history: entries.map(({ name: _name, reference: _reference, restock: _restock, ...entry }) => entry),
+  }
 }
 
 /** Who reads an order through the API: a staff member, or else the order's shopper. */

@@ -2,7 +2,8 @@ import type { CardPayment } from '#crdt/types.ts'
 import type { EntryPosition } from '#node/core/log/commands.ts'
 import type { LogIndex, OrderId } from '#util/ids.ts'
 import type { Plan, Rejection } from './changes/order-change.ts'
-import type { CardShare, OrderRecord } from './order.ts'
+import type { OrderRecord } from './order.ts'
+import type { CardShare } from './parts.ts'
 
 /**
  * What orders ask of `features/gift-cards/`, which keeps the cards' balances. Each hook runs within the

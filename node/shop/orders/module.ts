@@ -215,8 +215,10 @@ export const ordersModule = defineModule({
     },
     invoicedTrigger,
   ],
-  rows: (database, { timelines, events }) => ({
-    orders: new OrderTable(database, timelines, events.createAppender(orderEventTypes)),
+  rows: (database, rows) => ({
+    orders: new OrderTable(database, rows.timelines, rows.events.createAppender(orderEventTypes), (feature) =>
+      rows.supports(feature),
+    ),
     deadlines: new DeadlineTable(database),
     unpaid: new UnpaidTable(database),
   }),

@@ -7,7 +7,8 @@
 import { omittedText } from '#node/shop/quotes/offer.ts'
 import { listEventsOf } from './ledger/events.ts'
 import { mapItems } from './ledger/history.ts'
-import type { OrderItems, OrderRecord } from './order.ts'
+import type { OrderRecord } from './order.ts'
+import type { OrderItems } from './parts.ts'
 
 const isOffered = ({ quote }: Partial<OrderItems> = {}): boolean =>
   quote?.shippingMethod?.code !== undefined || quote?.isBuyerExempt === true

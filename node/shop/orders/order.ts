@@ -4,26 +4,16 @@ import { userEvent } from '#node/core/cluster/user-events.ts'
 import { variantReferenceShape } from '#node/shop/catalog/variant.ts'
 import { sellingCurrencySchema } from '#node/shop/currency/conversion.ts'
 import { discountRefusalSchema } from '#node/shop/discounts/discount.ts'
-import { creditSchema } from '#node/shop/quotes/credits.ts'
-import { quoteSchema } from '#node/shop/quotes/quote.ts'
 import { shortageSchema } from '#node/shop/stock/stock.ts'
 import { orderIdSchema, requestLocaleSchema, tagSchema, text, userIdSchema } from '#util/id-schemas.ts'
 import { metadataSchema } from '#util/metadata.ts'
 import { currencySchema } from '#util/money.ts'
+import { entrySchema } from './ledger/entry.ts'
+import { oldEntrySchema } from './ledger/old-shape/schema.ts'
+import { cardShareSchema, itemsSchema, orderReferenceSchema, orderStatusSchema } from './parts.ts'
 import { paymentMethodSchema } from './payment-methods.ts'
 import { trackingSchema } from './shipments/tracking.ts'
 
-export const orderStatusSchema = z.enum([
-  'pending',
-  'placed',
-  'paid',
-  'shipped',
-  'cancelled',
-  'refunded',
-  'refused',
-])
-/** The status of an order. `pending` means that it is not committed yet. */
-export type OrderStatus = z.infer<typeof orderStatusSchema>
 /** The transitions that an order can take after it was placed. */
 export const orderStepSchema = orderStatusSchema.extract(['paid', 'shipped', 'cancelled', 'refunded'])
 /** A transition of a placed order, named by its target status. */
@@ -102,185 +92,8 @@ export const releasableHoldSchema = holdSchema.exclude(['restored', 'credited'])
 /** A reason why an order must not ship. */
 export type Hold = z.infer<typeof holdSchema>
 
-/** An order's items and their prices: the fields that an edit changes. */
-export const itemsSchema = z.object({
-  lines: z.array(
-    z.object({
-      ...variantReferenceShape,
-      title: text(),
-      quantity: z.int(),
-      unitPrice: z.int(),
-      /** Set to false for a line that needs no shipping, such as a download. */
-      requiresShipping: z.literal(false).optional(),
-      /** The units that were not in stock when the order took them. Absent if there were none. */
-      backordered: z.int().optional(),
-      /** Set for the one free unit that a promotion has added. */
-      isGift: z.literal(true).optional(),
-      /** For a gift: its price when it was ordered, in the shop's own currency. */
-      catalogPrice: z.int().optional(),
-      /** For a pre-order: the release date that was promised. */
-      releaseDate: text().optional(),
-    }),
-  ),
-  /**
-   * Set to false if no line needs shipping. The order then becomes `shipped` automatically as soon as nothing
-   * is due.
-   */
-  requiresShipping: z.literal(false).optional(),
-  /**
-   * The total with shipping, tax and discount. Credits don't change it, so display the total from
-   * `getCurrent` instead.
-   */
-  total: z.int(),
-  /**
-   * Absent if the order has no discount, and the shop had no tax or shipping rates. Read it with
-   * `getQuote`.
-   */
-  quote: quoteSchema.optional(),
-})
-/** The lines of an order, and what they cost. */
-export type OrderItems = z.infer<typeof itemsSchema>
-
-const orderReferenceSchema = z.object({ order: orderIdSchema, number: text() })
-
-const unitsSchema = z.array(z.object({ line: z.int(), quantity: z.int() }))
-
 /** The most gift cards that pay for one checkout. */
 export const cardPaymentsMax = 5
-
-/** The schema of a {@link CardShare}. */
-export const cardShareSchema = z.object({
-  id: orderIdSchema,
-  /** The last characters of the card's code. New store credit has no code yet. */
-  last4: text().optional(),
-  amount: z.int(),
-  /** Set if the refund issues this card, instead of paying money back. */
-  isStoreCredit: z.literal(true).optional(),
-  /** The closed card whose share this store credit is. */
-  replaces: orderIdSchema.optional(),
-  /** Set if the card was closed, so that nobody got this share of a refund. */
-  isKept: z.literal(true).optional(),
-  /** Set if the card was closed, and this share of a refund has lowered what the card's buyer owes. */
-  paysDebt: z.literal(true).optional(),
-})
-/** What one gift card gives of a payment, or gets of a refund. */
-export type CardShare = z.infer<typeof cardShareSchema>
-
-const historyEntrySchema = z.object({
-  /**
-   * The kind of entry. Most are named after the status that they lead to. In addition:
-   * - `credited` is a credit without a refund.
-   * - `changed` is a correction of the contact, the tracking or the payment method, or a failed payment.
-   * - A refund through a gateway is `refund-requested`, followed by `refunded` or `refund-failed`. It can
-   *   still fail after `refunded`. A refund that staff withdraw or void gets `refund-failed` by `admin`.
-   * - `reopened` undoes a cancellation.
-   * - A shipment is `shipped` if it leaves nothing to ship, `overshipped` if none of its units should have
-   *   shipped, and otherwise `partially-shipped`.
-   * - `return-received` records that awaited units have arrived, and `return-waived` that they never will.
-   */
-  status: z.enum([
-    ...orderStatusSchema.options,
-    'credited',
-    'changed',
-    'refund-requested',
-    'refund-failed',
-    'reopened',
-    'edited',
-    'partially-shipped',
-    'shipment-cancelled',
-    'overshipped',
-    'payment-voided',
-    'written-off',
-    'voided',
-    'return-received',
-    'return-waived',
-  ]),
-  at: text(),
-  by: z.enum(['system', 'user', 'admin']),
-  /** The name of the administrator or API key. */
-  name: text().optional(),
-  reference: text().optional(),
-  /** The money that was paid, refunded, voided or written off. */
-  amount: z.int().optional(),
-  /** For `paid`, `refunded`, and a refund's void: the gift cards' shares of `amount`. */
-  giftCards: z.array(cardShareSchema).optional(),
-  /**
-   * The amount that the entry takes off what the customer owes. A cancellation stores no credit, because it
-   * always credits everything that remains.
-   */
-  credit: creditSchema.optional(),
-  /**
-   * Whether the units that the entry credits or receives went back into stock. If absent, only unshipped
-   * units did.
-   */
-  restock: z.boolean().optional(),
-  /**
-   * Set if the credited units come back from a shipment. Otherwise those that have yet to ship are credited
-   * first.
-   */
-  isReturn: z.literal(true).optional(),
-  /** The credited units that the customer has yet to send back. They are not in stock until they arrive. */
-  awaited: unitsSchema.optional(),
-  /** For `return-received` and `return-waived`: the units that are no longer awaited. */
-  returned: unitsSchema.optional(),
-  /** With `returned`: the index of the entry that has those units as `awaited`. */
-  returnOf: z.int().optional(),
-  /** The units in a shipment. No other entry has them. */
-  lines: unitsSchema.optional(),
-  /**
-   * The units in a shipment that should not have shipped, because they were credited or had shipped already.
-   * On a `shipment-cancelled` entry, it is set if only those units came back.
-   */
-  overshipped: unitsSchema.optional(),
-  /** The number of the shipment that the entry cancels, or whose tracking it has `changed`. */
-  shipment: z.int().optional(),
-  /**
-   * For `voided`, and a refund's void: the index of the entry whose credit, write-off or `returned` units no
-   * longer count.
-   */
-  voids: z.int().optional(),
-  /**
-   * Set on the cancellation of an exchange if the customer keeps the items that they were going to return.
-   */
-  voidsReturn: z.literal(true).optional(),
-  /** For `changed`: how the order is to be paid from then on. */
-  paymentMethod: paymentMethodSchema.optional(),
-  /**
-   * For `changed`: set if a delayed payment, such as a direct debit, has failed before it was booked.
-   */
-  isPaymentFailure: z.literal(true).optional(),
-  /** For `changed`: the customer has collected all that was ready for pickup. */
-  isCollected: z.literal(true).optional(),
-  /** Set on a void that gives the order units to ship again, so that a `shipped` order becomes open again. */
-  isUnshipping: z.literal(true).optional(),
-  /** Set if the entry is the outcome of a `refund-requested` entry. */
-  wasPending: z.literal(true).optional(),
-  /**
-   * With `wasPending`: the index of that `refund-requested` entry, if staff have requested the refund.
-   * Entries from below feature level 3 lack it.
-   */
-  request: z.int().optional(),
-  /**
-   * Set on a `refunded` entry that is a chargeback, and on the `refund-failed` that reverses it. A chargeback
-   * credits nothing, so the customer owes the money again.
-   */
-  isChargeback: z.literal(true).optional(),
-  /** For `edited`: the order's items before the edit. */
-  previous: itemsSchema.optional(),
-  /**
-   * For `edited`: set if the edit kept all stored lines and credits, and only added to them. Otherwise the
-   * edit replaced the lines, and earlier credits no longer count. With `exchange`: set if the entry leaves an
-   * open order without money, but must not end it while items remain.
-   */
-  keepsLines: z.literal(true).optional(),
-  /**
-   * Set on an offset between an order and its exchange, and identifies the other order. The entry's `amount`
-   * only moves between the two orders, and is no real payment or refund.
-   */
-  exchange: orderReferenceSchema.optional(),
-})
-/** One change of an order, as it is stored. Outside the ledger, read it as a `HistoryEvent` instead. */
-export type HistoryEntry = z.infer<typeof historyEntrySchema>
 
 /** A stored order. Amounts are in minor units of `currency`. */
 export const orderRecordSchema = z.object({
@@ -404,17 +217,15 @@ export const orderRecordSchema = z.object({
   exchangeFor: orderReferenceSchema.optional(),
   /** Set while the order has an awaited return. It is derived from the history, and stored for an index. */
   awaitsReturn: z.literal(true).optional(),
-  /**
-   * Set while goods wait at the counter. A pickup that was made ready below feature level 4 lacks it, because
-   * nobody could mark it as collected.
-   */
+  /** Set while goods wait at the counter. It is derived from the history, and stored for an index. */
   awaitsPickup: z.literal(true).optional(),
   /** Absent until a payment is recorded. */
   payment: orderPaymentSchema.optional(),
   /**
-   * All changes of the order, oldest first. Read them with `listEvents`, and count them with `getRevision`.
+   * All changes of the order, oldest first. Read them with `listEvents`, and count them with `getRevision`. They
+   * have the old shape if the order has got no entry at feature level 5.
    */
-  history: z.array(historyEntrySchema),
+  history: z.union([z.array(entrySchema), z.array(oldEntrySchema)]),
   ...orderDetailsSchema.shape,
   /** Absent if no line has any. Read it with `withLineMetadata`. */
   lineMetadata: lineMetadataSchema.optional(),

@@ -1,5 +1,6 @@
 import type { TimelineTable } from '#node/core/cluster/timelines/timelines-table.ts'
 import type { Core } from '#node/core/core.ts'
+import type { Feature } from '#node/core/log/feature-level.ts'
 import type { Database } from '#node/core/module.ts'
 import { CachedMax } from '#node/core/sqlite/cached-max.ts'
 import { Table } from '#node/core/state/table.ts'
@@ -18,9 +19,11 @@ import { FactTable } from './facts/facts-table.ts'
 import type { GiftCardHooks } from './gift-card-hooks.ts'
 import { getRevision } from './ledger/history.ts'
 import { isInReview, putInReview } from './ledger/holds.ts'
+import { fitsOldShape, toOldShape } from './ledger/old-shape/encoder.ts'
+import type { PublishedName } from './ledger/published.ts'
 import { hasOffer, omitOfferedTexts } from './offered-texts.ts'
 import { formatOrderNumber } from './order-number.ts'
-import type { HistoryEntry, OrderPayment, OrderRecord, OrderUpdate } from './order.ts'
+import type { OrderPayment, OrderRecord, OrderUpdate } from './order.ts'
 import { pickPersonalData, omitPersonalData } from './personal-data.ts'
 import type { OutboxTable } from './placing/outbox-table.ts'
 import type { UnpaidTable } from './placing/unpaid-table.ts'
@@ -66,7 +69,7 @@ export const orderEventTypes = [
 
 /** The name of an order's event, without the prefix `order.`. */
 type Step =
-  | HistoryEntry['status']
+  | PublishedName
   | 'held'
   | 'released'
   | 'payment-requested'
@@ -152,12 +155,14 @@ export class OrderTable extends Table {
   readonly #touched = new Set<OrderId>()
   readonly #appendEvent: AppendEvent<typeof orderEventTypes>
   readonly #timelines: TimelineTable
+  readonly #supports: (feature: Feature) => boolean
   readonly #newest = new CachedMax(this.connection, 'SELECT max(changed_index) FROM orders')
 
   constructor(
     database: Database,
     timelines: TimelineTable,
     appendEvent: AppendEvent<typeof orderEventTypes>,
+    supports: (feature: Feature) => boolean,
   ) {
     super(database)
     this.review = new ReviewTable(database)
@@ -165,6 +170,7 @@ export class OrderTable extends Table {
     this.facts = new FactTable(database)
     this.#appendEvent = appendEvent
     this.#timelines = timelines
+    this.#supports = supports
   }
 
   state(): OrdersState {
@@ -231,7 +237,19 @@ export class OrderTable extends Table {
     return isOld ? putInReview(order) : order
   }
 
-  insert(order: OrderRecord, index: LogIndex, tags: readonly Tag[]): void {
+  /**
+   * Returns an order in a shape that every member can read. Only such an order may be stored or sent.
+   * @param stored The order as it is stored, if it is.
+   */
+  toStored(order: OrderRecord, stored?: OrderRecord): OrderRecord {
+    if (this.#supports({ level: 5 })) return order
+    assert(fitsOldShape(order, stored), 'the old shape expresses every entry')
+    return toOldShape(order, stored)
+  }
+
+  /** Stores a new order, and returns it as it is stored. */
+  insert(given: OrderRecord, index: LogIndex, tags: readonly Tag[]): OrderRecord {
+    const order = this.toStored(given)
     const json = JSON.stringify(omitPersonalData(order))
     this.connection.run(
       `INSERT INTO orders (log_index, id, user, status, changed_index, tags, json)
@@ -249,7 +267,7 @@ export class OrderTable extends Table {
     this.facts.put(order, index, false)
     this.#newest.invalidate()
     this.appendEvent(order, order.number === null ? order.status : 'placed')
-    if (Object.keys(pickPersonalData(order)).length === 0 && !hasOffer(order)) return
+    if (Object.keys(pickPersonalData(order)).length === 0 && !hasOffer(order)) return order
     this.connection.run(
       `INSERT INTO order_contacts (log_index, contact, note, metadata, is_erasure_pending)
         VALUES (?, ?, ?, ?, ?)`,
@@ -259,6 +277,7 @@ export class OrderTable extends Table {
       encodeMetadata(order),
       order.erasure === undefined ? null : 1,
     )
+    return order
   }
 
   setTracking({ id, tracking }: OrderRecord): void {
@@ -311,14 +330,15 @@ export class OrderTable extends Table {
   }
 
   /**
-   * Stores an existing order without publishing an event. With a null `index`, its `changed_index` stays, so
-   * other nodes don't see the order as changed.
+   * Stores an existing order without publishing an event, and returns it as it is stored. With a null
+   * `index`, its `changed_index` stays, so other nodes don't see the order as changed.
    */
-  rewrite(order: OrderRecord, index: LogIndex | null): void {
-    const row = this.connection.one<StoredRow>(selectStored, order.id)
+  rewrite(given: OrderRecord, index: LogIndex | null): OrderRecord {
+    const row = this.connection.one<StoredRow>(selectStored, given.id)
     assert(row !== undefined, 'only a stored order changes')
     const stored = row.json
     const before = parseOrder(stored)
+    const order = this.toStored(given, before)
     // An "offer" is a shipping rate or a tax exemption that an extension has supplied. Its texts may be
     // personal, so omit them if the order's contact has been erased. A command may have read the order,
     // erased its personal data, and now be storing the version that it read first.
@@ -333,6 +353,7 @@ export class OrderTable extends Table {
     this.index.refresh(order.id)
     this.#newest.invalidate()
     this.touch(order.id)
+    return order
   }
 
   /**

@@ -5,7 +5,8 @@ import type { CartView } from '#node/shop/carts/cart.ts'
 import { discountCodeSchema } from '#node/shop/discounts/discount.ts'
 import { text, userIdSchema } from '#util/id-schemas.ts'
 import type { RoutedOrderRequest } from './messages.ts'
-import { orderPaymentSchema, orderStatusSchema, type OrderRecord } from './order.ts'
+import { orderPaymentSchema, type OrderRecord } from './order.ts'
+import { orderStatusSchema } from './parts.ts'
 
 /** A checkout request. `key` is its idempotency key. */
 export type OrderRequest = Omit<RoutedOrderRequest, 'availabilityIndex' | 'isStockConfirmed'>

@@ -3,11 +3,12 @@
 import type { EntryPosition } from '#node/core/log/commands.ts'
 import type { ApplyOutcome } from '#node/core/log/outcome.ts'
 import { succeeded } from '#node/core/module.ts'
+import type { HistoryEntry } from '#node/shop/orders/ledger/entry.ts'
 import { listEventsOf } from '#node/shop/orders/ledger/events.ts'
 import { getLedger } from '#node/shop/orders/ledger/ledger.ts'
-import { planReportedRefund } from '#node/shop/orders/ledger/state-machine.ts'
-import type { HistoryEntry, OrderRecord } from '#node/shop/orders/order.ts'
-import { omitUndefined } from '#util/id-schemas.ts'
+import { findReported } from '#node/shop/orders/ledger/references.ts'
+import { planReportedCredit } from '#node/shop/orders/ledger/state-machine.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderId } from '#util/ids.ts'
 import { findSession, isReversal, type Refund, type RefundReport, type PaymentRecord } from './payment.ts'
 import type { PaymentRows } from './payments-table.ts'
@@ -48,9 +49,13 @@ export function mergeRefunds(
   return { ...record, sessions, refunds }
 }
 
-/** Returns the fields that make a history entry the outcome of a pending refund. */
-export function toOutcomeFields({ request }: Refund) {
-  return { wasPending: true, ...(request && { request: request.entry }) } as const
+/** Returns the index of the entry that has requested a pending refund. One that began at the gateway has its id. */
+export function findRequest(order: OrderRecord, { id, request }: Refund): number | null {
+  return (
+    request?.entry ??
+    listEventsOf(order, 'refund-requested').findLast((one) => one.reference === id)?.index ??
+    null
+  )
 }
 
 /**
@@ -58,24 +63,27 @@ export function toOutcomeFields({ request }: Refund) {
  * book yet.
  */
 function planEntry(order: OrderRecord, refund: Refund, atMs: number): HistoryEntry | null {
-  const { id, amount, status, recorded, request } = refund
+  const { id, amount, status, recorded } = refund
   if (status === 'requested' || status === recorded) return null
-  const name = ({ pending: 'refund-requested', succeeded: 'refunded', failed: 'refund-failed' } as const)[
-    status
-  ]
-  const entry = byProvider(name, amount, id, atMs)
-  if (recorded === 'succeeded') return entry
-  // Copy the `restock` choice from the refund's request. A full refund ends an open order only now that it
-  // has succeeded, so this entry decides whether the units are restocked.
-  const requested = listEventsOf(order, 'refund-requested').find(({ index }) => index === request?.entry)
-  const restock = status === 'succeeded' ? requested?.restock : undefined
-  if (recorded === 'pending') return { ...entry, ...toOutcomeFields(refund), ...omitUndefined({ restock }) }
+  if (recorded === 'succeeded') {
+    const reverses = findReported(order, 'refunded', id)?.index
+    return { ...byProvider('refund-reversed', amount, id, atMs), reverses }
+  }
+  if (recorded === 'pending') {
+    const index = findRequest(order, refund)
+    if (status === 'failed') return { ...byProvider('refund-failed', amount, id, atMs), request: index }
+    // Copy the `restock` choice from the refund's request. A full refund ends an open order only now that it
+    // has succeeded, so this entry decides whether the units are restocked.
+    const restock = listEventsOf(order, 'refund-requested').find((one) => one.index === index)?.restock
+    return { ...byProvider('refunded', amount, id, atMs), request: index, restock }
+  }
+  const entry = byProvider(status === 'pending' ? 'refund-requested' : 'refunded', amount, id, atMs)
   const { paid, refunded, refunding } = getLedger(order)
   // Don't book a refund from the provider's dashboard yet, if it and the shop's pending refunds together
   // exceed what was paid. For example, $30 were paid, the shop has requested a $20 refund, and $15 are
   // refunded in the dashboard. How much of the $15 is goodwill depends on whether the $20 refund succeeds.
   const isAhead = refunding > 0 && amount > paid - refunded - refunding
-  return status === 'failed' || isAhead ? null : { ...entry, ...planReportedRefund(amount, order) }
+  return status === 'failed' || isAhead ? null : { ...entry, credit: planReportedCredit(amount, order) }
 }
 
 /** Records the states of a payment's refunds, each change once. Returns whether anything changed. */

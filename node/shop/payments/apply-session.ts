@@ -91,7 +91,7 @@ function recordFailure(
   session: SessionReport,
   position: EntryPosition,
 ) {
-  const entry = { ...bySystem('changed', position.atMs), isPaymentFailure: true } as const
+  const entry = bySystem('payment-failed', position.atMs)
   let { payBy } = order
   if (payBy !== undefined && listEventsOf(order, 'payment-failed').length === 0) {
     tables.deadlines.delete(order.id)
@@ -117,7 +117,13 @@ function recordPayment(
   const plan = isRounded && planTransition({ to: 'credited', amount: due - amount }, order)
   let credited = order
   if (plan && 'credit' in plan) {
-    appendReport(tables, order, { ...bySystem('credited', position.atMs), ...plan }, { gateway }, position)
+    appendReport(
+      tables,
+      order,
+      { ...bySystem('credited', position.atMs), credit: plan.credit! },
+      { gateway },
+      position,
+    )
     credited = tables.orders.read(order.id)
   }
   appendReport(tables, credited, byProvider('paid', amount, payment, position.atMs), session, position)

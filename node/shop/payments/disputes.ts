@@ -4,9 +4,11 @@ import type { EntryPosition } from '#node/core/log/commands.ts'
 import type { ApplyOutcome } from '#node/core/log/outcome.ts'
 import { succeeded } from '#node/core/module.ts'
 import { updateHold } from '#node/shop/orders/changes/marks.ts'
+import type { HistoryEntry } from '#node/shop/orders/ledger/entry.ts'
 import { isCardPurchase } from '#node/shop/orders/ledger/gift-cards.ts'
+import { findReported } from '#node/shop/orders/ledger/references.ts'
 import { sumChargedBack } from '#node/shop/orders/ledger/voids.ts'
-import type { HistoryEntry, OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderId } from '#util/ids.ts'
 import { applyRefunds } from './apply-refunds.ts'
 import {
@@ -140,8 +142,9 @@ function planChargeback(order: OrderRecord, dispute: Dispute, atMs: number): His
   if (status === 'unclear' || (status === 'open' && taken === 0)) return null
   const booked = sumChargedBack(order, [id, ...reversals])
   if (taken === booked) return null
-  const name = taken > booked ? 'refunded' : 'refund-failed'
-  return { ...byProvider(name, Math.abs(taken - booked), id, atMs), isChargeback: true }
+  if (taken > booked) return byProvider('charged-back', taken - booked, id, atMs)
+  const reverses = findReported(order, 'charged-back', id)?.index
+  return { ...byProvider('chargeback-reversed', booked - taken, id, atMs), reverses }
 }
 
 /**

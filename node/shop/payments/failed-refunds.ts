@@ -1,7 +1,7 @@
 /** Tells which failed refunds staff still have to make up for. */
 
 import { listEvents, listEventsOf } from '#node/shop/orders/ledger/events.ts'
-import { replay } from '#node/shop/orders/ledger/ledger.ts'
+import { listSteps } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { isRefundBarred, withdrawnFailure, type PaymentRecord, type Refund } from './payment.ts'
 
@@ -16,7 +16,7 @@ export function sumFailedRefunds(order: OrderRecord): number {
   const events = listEvents(order)
   let debt = 0
   let failed = 0
-  for (const { index, balance, refunding } of replay(order)) {
+  for (const { index, balance, refunding } of listSteps(order)) {
     const change = Math.max(0, -balance - refunding) - debt
     const { kind } = events[index]!
     if (change < 0 || kind === 'refund-failed' || kind === 'refund-reversed')

@@ -29,7 +29,7 @@ import { omitPersonalData } from '#node/shop/orders/personal-data.ts'
 import type { Currency } from '#util/currencies.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
-import { toOutcomeFields } from './apply-refunds.ts'
+import { findRequest } from './apply-refunds.ts'
 import {
   canWithdraw,
   findSession,
@@ -94,13 +94,13 @@ export function applyRefundWithdrawal(
       'there is no refund to withdraw: the order has none pending, or it may already have reached the provider'
     return failed('conflict', problem, { status: before.status })
   }
-  const entry = createEntry('refund-failed', { by }, position.atMs)
+  const entry = createEntry('refund-withdrawn', { by }, position.atMs)
   const refunds = record.refunds.map((refund): Refund => {
     if (!isWithdrawn(refund)) return refund
     appendEntry(
       tables,
       tables.orders.get(id)!,
-      { ...entry, amount: refund.amount, ...toOutcomeFields(refund) },
+      { ...entry, amount: refund.amount, request: findRequest(before, refund) },
       position,
     )
     return { ...refund, status: 'failed', recorded: 'failed', failure: withdrawnFailure }
@@ -231,7 +231,7 @@ export function applyRefundRequest(
     refunds: [...record.refunds, ...added],
     changedMs: tables.clusterTimeMs(),
   })
-  const outcome = appendEntry(tables, order, { ...entry, ...money }, position)
+  const outcome = appendEntry(tables, order, { ...money, ...entry }, position)
   // If the credit has canceled the order, the open cards already have their share.
   const isCancelled = tables.orders.getHead(id)!.status === 'cancelled'
   const shares = isCancelled ? giftCards.filter(replacesClosedCard) : giftCards

@@ -1,5 +1,6 @@
 import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
-import { listEventsOf, type EventKind } from '#node/shop/orders/ledger/events.ts'
+import type { EntryKind } from '#node/shop/orders/ledger/entry.ts'
+import { listEventsOf } from '#node/shop/orders/ledger/events.ts'
 import { sumOffset } from '#node/shop/orders/ledger/exchanges.ts'
 import { sumCardPayments } from '#node/shop/orders/ledger/gift-cards.ts'
 import { getCashLedger } from '#node/shop/orders/ledger/ledger.ts'
@@ -58,7 +59,7 @@ export function createRefundService(
       const state = await log.query(orderStateQuery, { order: id })
       if (state === null) return await recordOnly()
       const current = state.order
-      const has = (...kinds: EventKind[]): boolean =>
+      const has = (...kinds: EntryKind[]): boolean =>
         listEventsOf(current, ...kinds).some((event) => event.reference === reference)
       if (change.isStoreCredit || has('refunded', 'charged-back')) return await recordOnly()
       if (!state.record.sessions.some(({ status }) => status === 'paid')) {

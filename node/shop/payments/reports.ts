@@ -8,24 +8,25 @@ import type { ApplyOutcome } from '#node/core/log/outcome.ts'
 import { succeeded } from '#node/core/module.ts'
 import { bySystem } from '#node/shop/orders/changes/entries.ts'
 import { appendEntry } from '#node/shop/orders/changes/related-orders.ts'
+import type { HistoryEntry, EntryKind } from '#node/shop/orders/ledger/entry.ts'
 import { sumCards } from '#node/shop/orders/ledger/gift-cards.ts'
 import { getRevision } from '#node/shop/orders/ledger/history.ts'
 import { putInReview, withHold } from '#node/shop/orders/ledger/holds.ts'
 import { listVoidable } from '#node/shop/orders/ledger/references.ts'
-import type { HistoryEntry, OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { reportChange } from '#node/shop/orders/placing/insert.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import { isLater, type Refund, type Session, type PaymentRecord } from './payment.ts'
 import type { PaymentRows } from './payments-table.ts'
 
 /** Creates the history entry for a payment, refund or chargeback that the provider has reported. */
-export function byProvider(
-  status: HistoryEntry['status'],
+export function byProvider<Kind extends EntryKind>(
+  kind: Kind,
   amount: number,
   reference: string | null,
   atMs: number,
 ) {
-  return { ...bySystem(status, atMs), amount, ...(reference !== null && { reference }) }
+  return { ...bySystem(kind, atMs), amount, ...(reference !== null && { reference }) }
 }
 
 /**
@@ -49,14 +50,16 @@ export function store(
  * have included the fee.
  */
 function mayBeDuplicate(order: OrderRecord, entry: HistoryEntry): boolean {
-  if (entry.wasPending || (entry.status !== 'refunded' && entry.status !== 'refund-requested')) return false
+  if (entry.kind !== 'refunded' && entry.kind !== 'refund-requested' && entry.kind !== 'charged-back')
+    return false
+  if ('request' in entry) return false
   return listVoidable(order).some((event) => {
     const { kind, amount, reference } = event
     if (kind === 'paid') return false
     const isChargeback = kind === 'charged-back'
     // An entry with the same reference is a possible duplicate, unless both are chargebacks. For those,
     // `planChargeback` books only the difference, so nothing is counted twice.
-    if (reference === entry.reference) return !(isChargeback && entry.isChargeback)
+    if (reference === entry.reference) return !(isChargeback && entry.kind === 'charged-back')
     return isChargeback || amount - sumCards(event) === entry.amount
   })
 }

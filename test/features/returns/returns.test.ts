@@ -5,6 +5,9 @@ import { describe, expect, test, vi } from 'vitest'
 import { countOffered, findPeriodEndMs } from '#features/returns/node/returns.ts'
 import { returnsSetting } from '#features/returns/schemas.ts'
 import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
+import type { HistoryEntry } from '#node/shop/orders/ledger/entry.ts'
+import { listEntries } from '#node/shop/orders/ledger/history.ts'
+import { withEntry } from '#node/shop/orders/ledger/state-machine.ts'
 import * as cards from '#test/features/gift-cards/card-shop.ts'
 import { configure, putCode, shippingRate } from '#test/fixtures/checkout.ts'
 import { forints } from '#test/fixtures/currencies.ts'
@@ -137,8 +140,8 @@ describe('a request', () => {
     const { order } = await app.node.orders.get(id)
     const { items } = await app.node.withdrawals.list({ order: id, limit: 10 })
     // The parcels leave on January 1 and on March 1, and the second request comes on March 10.
-    const history = order.history.map((entry) =>
-      entry.status === 'shipped' ? { ...entry, at: '2026-03-01T00:00:00.000Z' } : entry,
+    const history = listEntries(order).map((entry) =>
+      entry.kind === 'shipped' ? { ...entry, at: '2026-03-01T00:00:00.000Z' } : entry,
     )
     const offerAfter = (receivedAt: string) =>
       countOffered({ ...order, history }, [{ ...items[0]!, receivedAt }], 30, Date.parse('2026-03-10'))
@@ -161,15 +164,12 @@ describe('a request', () => {
       const { order } = await app.node.orders.get(id)
       const { items } = await app.node.withdrawals.list({ order: id, limit: 10 })
       const toInstant = (day: string) => `2026-${day}T00:00:00.000Z`
-      const parcels = ['01-01', '01-11', '01-21'].map((day) => ({
-        ...order.history.at(-1)!,
-        at: toInstant(day),
-      }))
-      const shipped = {
-        ...order,
-        lines: [{ ...order.lines[0]!, quantity: 4 }],
-        history: [...order.history.slice(0, -1), ...parcels],
-      }
+      const parcels = ['01-01', '01-11', '01-21'].map((day, index): HistoryEntry => {
+        const lines = [{ line: 0, quantity: 1 }]
+        return { kind: 'partially-shipped', at: toInstant(day), by: 'admin', shipment: index + 1, lines }
+      })
+      const empty = { ...order, lines: [{ ...order.lines[0]!, quantity: 4 }], history: [] }
+      const shipped = withEntry(empty, { kind: 'placed', at: order.createdAt, by: 'system' }, ...parcels)
       const returns = requests.map((day) => ({ ...items[0]!, receivedAt: toInstant(day) }))
       // With the delivery time, the periods end on February 6, 16 and 26.
       for (const listed of [returns, returns.toReversed()])

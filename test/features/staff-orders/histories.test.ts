@@ -6,7 +6,9 @@
 import { parse } from 'csv-parse/sync'
 import { sum } from 'es-toolkit/math'
 import { expect, test } from 'vitest'
+import { getLatest } from '#node/shop/orders/ledger/events.ts'
 import { getLedger, isSale } from '#node/shop/orders/ledger/ledger.ts'
+import { getPublishedName } from '#node/shop/orders/ledger/published.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { featureParts } from '#server/features.ts'
 import { putCode } from '#test/fixtures/checkout.ts'
@@ -67,7 +69,7 @@ test('after random changes to orders, the amounts on their pages, e-mails and ex
     const { id, history, status, lines } = order
     if (random.chance(0.3)) return orders.change(id, { ...drawTransition(random, order), reference: key })
     if (status === 'shipped') return staffOrders.create(drawExchange(random, range, order), key, 'Zoë')
-    if (history.at(-1)?.status !== 'edited')
+    if (getPublishedName(order) !== 'edited')
       return staffOrders.edit(
         { ...drawEdit(random, range, order), edit: { order: id, revision: history.length } },
         'Zoë',
@@ -82,7 +84,7 @@ test('after random changes to orders, the amounts on their pages, e-mails and ex
   for (let run = 0; run < cases(30, 3); run += 1) {
     let order = await staffOrders.create({ ...drawDraft(random, range), contact }, `${run}`, 'Zoë')
     for (let step = 0; step < 12; step += 1) {
-      if (order.history.at(-1)?.lines && random.chance(0.4))
+      if ('lines' in getLatest(order) && random.chance(0.4))
         await orders.change(order.id, { to: 'shipment-cancelled', shipmentNumber: 1 }).catch(ignoreExpected)
       order =
         (await change(order, `${run} ${step}`).catch(ignoreExpected)) ?? (await orders.get(order.id)).order

@@ -1,6 +1,7 @@
 /** What the warehouse sees of edits and exchanges: the cash to collect, and the returns to wait for. */
 
 import { expect, test } from 'vitest'
+import { publishHistory } from '#node/shop/orders/ledger/published.ts'
 import { asAdmin, fetchFrom, type TestNode } from '#test/fixtures/shop.ts'
 import { Shopper } from '#test/fixtures/shopper.ts'
 import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
@@ -74,7 +75,7 @@ test('with the defaults of the exchange form, the returned item is awaited until
   const arrival = readFormFields((await clerk.get(path)).text, 'return-received')
   for (const _ of [1, 2]) await clerk.post(path, arrival)
   const { order } = await app.node.orders.get(id)
-  expect(order.history.filter(({ returned }) => returned)).toMatchObject([
+  expect(publishHistory(order).filter(({ returned }) => returned)).toMatchObject([
     { returned: oneLamp, restock: true },
   ])
   expect((await clerk.get('/admin')).text).not.toContain('open=awaiting-return')

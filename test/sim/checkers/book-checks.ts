@@ -3,6 +3,7 @@
  */
 
 import type { Invoice } from '#node/shop/invoices/invoice.ts'
+import { publishHistory } from '#node/shop/orders/ledger/published.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { Quote } from '#node/shop/quotes/quote.ts'
 import { hoarderClient } from '#test/sim/clients/hoarder.ts'
@@ -33,15 +34,8 @@ export function toBookedDocument({ erasure: _erasure, ...invoice }: Invoice): Bo
 }
 
 /** Converts a placed order for the checks. */
-export function toBookedOrder({
-  id,
-  status,
-  lines,
-  quote,
-  total,
-  history,
-  exchangeFor,
-}: OrderRecord): BookedOrder {
+export function toBookedOrder(order: OrderRecord): BookedOrder {
+  const { id, status, lines, quote, total, exchangeFor } = order
   return {
     id,
     exchangeFor: exchangeFor?.order,
@@ -55,7 +49,7 @@ export function toBookedOrder({
     taxes: quote?.taxes ?? [{ rate: '0', net: total, tax: 0 }],
     taxRounding: quote?.taxRounding,
     total,
-    history,
+    history: publishHistory(order),
   }
 }
 
@@ -102,8 +96,10 @@ function checkLimitedDiscounts(cluster: Cluster, { promoted }: StoreManager): vo
   const orders = voters(cluster.incarnations()).flatMap(({ incarnation }) => [
     ...allOrders(incarnation).values(),
   ])
-  for (const { id, lines, quote, history, exchangeFor } of orders) {
-    const isAsPlaced = exchangeFor === undefined && history.every(({ status }) => status !== 'edited')
+  for (const order of orders) {
+    const { id, lines, quote, exchangeFor } = order
+    const isAsPlaced =
+      exchangeFor === undefined && publishHistory(order).every(({ status }) => status !== 'edited')
     if (quote === undefined || !isAsPlaced) continue
     for (const { type } of quote.promotions ?? []) cluster.count(type === 'gift' ? 'gifts' : 'promotions')
     const isLimited = quote.discountCode?.collections !== undefined

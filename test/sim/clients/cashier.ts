@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
+import { publishHistory } from '#node/shop/orders/ledger/published.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { recordDisputes } from '#node/shop/payments/commands.ts'
 import type { Dispute } from '#node/shop/payments/payment.ts'
@@ -62,8 +63,9 @@ export class Cashier {
   /** Refunds a cent of an order that gift cards have paid. Drawn transitions seldom reach one of those. */
   async #refundToCards(placed: readonly OrderRecord[]): Promise<void> {
     const order = placed.find(
-      ({ id, history }) =>
-        history.some(({ giftCards }) => giftCards) && !this.#sent.some((sent) => sent.order === id),
+      (one) =>
+        publishHistory(one).some(({ giftCards }) => giftCards) &&
+        !this.#sent.some((sent) => sent.order === one.id),
     )
     if (order !== undefined) await this.send(order.id, { to: 'refunded', amount: 1 })
   }
@@ -122,7 +124,7 @@ export class Cashier {
   /** Checks that a lost dispute has taken all its money, once, unless it was won. */
   #checkDisputes(orders: ReadonlyMap<OrderId, OrderRecord>): void {
     for (const { order, id, amount, outcomes } of this.#disputes) {
-      const entries = orders.get(order)?.history.filter(({ reference }) => reference === id) ?? []
+      const entries = readHistory(orders, order).filter(({ reference }) => reference === id)
       const taken = entries.reduce(
         (total, entry) => total + (entry.status === 'refunded' ? 1 : -1) * entry.amount!,
         0,
@@ -206,7 +208,7 @@ export class Cashier {
     const orders = allOrders(first.incarnation)
     for (const { order, change, outcome } of this.#sent) {
       const { to, reference, amount, restock } = change
-      const history = orders.get(order)?.history ?? []
+      const history = readHistory(orders, order)
       const entries = history.filter((entry) => entry.status.endsWith(to) && entry.reference === reference)
       // Canceling a canceled shipment succeeds without an entry.
       const isRepeat =
@@ -238,8 +240,8 @@ export class Cashier {
       ...this.#sent.map(({ change }) => change.reference),
       ...this.#disputes.map(({ id }) => id),
     ])
-    for (const { id, history } of orders.values())
-      for (const { status, reference, exchange, giftCards } of history)
+    for (const id of orders.keys())
+      for (const { status, reference, exchange, giftCards } of readHistory(orders, id))
         if (
           ['paid', 'refunded', 'credited'].includes(status) &&
           // The till checks the entries of gift cards.
@@ -248,4 +250,9 @@ export class Cashier {
         )
           this.#cluster.violation(`P2: ${id} is ${status} without a request`)
   }
+}
+
+/** Returns an order's history as the API has it. It is empty if there is no such order. */
+function readHistory(orders: ReadonlyMap<OrderId, OrderRecord>, id: OrderId) {
+  return orders.has(id) ? publishHistory(orders.get(id)!) : []
 }

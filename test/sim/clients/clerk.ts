@@ -1,4 +1,5 @@
 import type { Draft } from '#features/staff-orders/node/draft.ts'
+import { publishHistory, type PublishedEntry } from '#node/shop/orders/ledger/published.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { allOrders, voters } from '#test/sim/checkers/convergence.ts'
 import type { Cluster } from '#test/sim/machines/cluster.ts'
@@ -87,7 +88,7 @@ export class Clerk {
       const edit = { order: id, revision: history.length }
       await this.send({ ...drawEdit(random, this.#range, order), edit })
     } else if (status !== 'shipped' && draw < 0.5) {
-      const shipmentNumber = history.filter(({ lines }) => lines !== undefined).length + 1
+      const shipmentNumber = publishHistory(order).filter(({ lines }) => lines !== undefined).length + 1
       await cashier.send(id, { to: 'shipped', lines: [{ line: 0, quantity: 1 }] })
       await cashier.send(id, { to: 'shipment-cancelled', shipmentNumber })
     } else if (draw < 0.65) {
@@ -169,26 +170,28 @@ type Items = Pick<OrderRecord, 'id' | 'lines'> & {
 type Result = Items & { readonly name: string | undefined }
 
 /** Returns the credited units of an order as of its latest edit, if that has kept its lines. */
-function listCredited(history: OrderRecord['history']): Items['credits'] {
+function listCredited(history: readonly PublishedEntry[]): Items['credits'] {
   const last = history.findLastIndex(({ status }) => status === 'edited')
   return history[last]?.keepsLines && history.slice(0, last + 1).flatMap(({ credit }) => credit?.lines ?? [])
 }
 
 /** Returns the items in the response to an edit. One that changed nothing has kept all credits. */
 function toEdited(order: OrderRecord, revision: number | undefined): Items {
-  if (order.history.length !== revision) return { ...order, credits: listCredited(order.history) }
-  const credits = order.history.flatMap(({ credit }) => credit?.lines ?? [])
+  const history = publishHistory(order)
+  if (history.length !== revision) return { ...order, credits: listCredited(history) }
+  const credits = history.flatMap(({ credit }) => credit?.lines ?? [])
   // An order with a credit or a shipment keeps its lines in their sequence, even if the shipment was canceled.
-  const keepsLines = credits.length > 0 || order.history.some(({ status }) => status.endsWith('shipped'))
-  return { ...order, credits: keepsLines ? credits : listCredited(order.history) }
+  const keepsLines = credits.length > 0 || history.some(({ status }) => status.endsWith('shipped'))
+  return { ...order, credits: keepsLines ? credits : listCredited(history) }
 }
 
 /** Returns the lines that an order got from its creation by staff, and from each edit. */
 function listResults(order: OrderRecord): Result[] {
-  const { id, history } = order
+  const { id } = order
+  const history = publishHistory(order)
   return history.flatMap(({ status, by, name }, index) => {
     if (by !== 'admin' || (index > 0 && status !== 'edited')) return []
-    const { lines } = toUnedited({ ...order, history: history.slice(index + 1) })
+    const { lines } = history.slice(index + 1).find(({ previous }) => previous)?.previous ?? order
     return { id, name, lines, credits: listCredited(history.slice(0, index + 1)) }
   })
 }

@@ -2,6 +2,7 @@ import type { LineKey } from '#crdt/lines.ts'
 import type { NodeApi } from '#node/api.ts'
 import type { CartView } from '#node/shop/carts/cart.ts'
 import { convertPrice } from '#node/shop/currency/conversion.ts'
+import { listEventsOf } from '#node/shop/orders/ledger/events.ts'
 import { withLineMetadata } from '#node/shop/orders/metadata.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRequest } from '#node/shop/orders/requests.ts'
@@ -52,7 +53,7 @@ export function wasPlaced(record: OrderRecord): boolean {
 
 /** Returns an order with the items that it had before any edit. */
 export function toUnedited(order: OrderRecord): OrderRecord {
-  const first = order.history.find(({ previous }) => previous)?.previous
+  const first = listEventsOf(order, 'edited', 'repriced')[0]?.previous
   return first === undefined ? order : { ...order, quote: undefined, lineMetadata: undefined, ...first }
 }
 

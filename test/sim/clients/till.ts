@@ -1,6 +1,7 @@
 import { hash } from 'node:crypto'
 import type { CardPayment } from '#crdt/types.ts'
 import { giftCardsModule } from '#features/gift-cards/node/module.ts'
+import { publishHistory } from '#node/shop/orders/ledger/published.ts'
 import { checkCards, toCardOrder } from '#test/sim/checkers/cards.ts'
 import { allOrders, voters } from '#test/sim/checkers/convergence.ts'
 import type { Cluster } from '#test/sim/machines/cluster.ts'
@@ -94,7 +95,9 @@ export class Till {
           movements: giftCards.pageMovements({ card: id, ...everything }).items.toReversed(),
         }
       })
-      const orders = [...allOrders(incarnation).values()].map(toCardOrder)
+      const orders = [...allOrders(incarnation).values()].map((order) =>
+        toCardOrder({ id: order.id, history: publishHistory(order) }),
+      )
       for (const text of checkCards({ cards, orders, debits: this.#debits }))
         cluster.violation(`P32: ${text}`)
       if (orders.some(({ paid }) => paid > 0)) cluster.count('orders paid by gift card')

@@ -7,8 +7,8 @@ import { Connection } from '#node/core/sqlite/connection.ts'
 import * as discountRules from '#node/shop/discounts/discount.ts'
 import { DiscountTable } from '#node/shop/discounts/discounts-table.ts'
 import { InvoiceTable } from '#node/shop/invoices/invoices-table.ts'
+import * as places from '#node/shop/orders/ledger/places.ts'
 import * as stateMachine from '#node/shop/orders/ledger/state-machine.ts'
-import * as units from '#node/shop/orders/ledger/units.ts'
 import * as orderApply from '#node/shop/orders/placing/apply.ts'
 import * as unpaidLimits from '#node/shop/orders/placing/unpaid-limits.ts'
 import { UnpaidTable } from '#node/shop/orders/placing/unpaid-table.ts'
@@ -243,7 +243,8 @@ export const bookMutants: readonly Mutant[] = [
     name: 'an expired order does not return its units to stock',
     scenario: expiry,
     violation: /P17: variant-0 has 0 in stock and 0 sold, but 1 were supplied/,
-    apply: () => mutate(units, 'countRestocked', (_count, { lines }) => lines.map(() => 0)),
+    apply: () =>
+      mutate(places, 'countPlaces', (count, order) => ({ ...count(order), stock: order.lines.map(() => 0) })),
   },
   {
     name: 'an order that was refused as sold out is placed after a restock, by a delayed earlier attempt',
@@ -306,7 +307,7 @@ export const bookMutants: readonly Mutant[] = [
     violation: /P25: order \S+ ships 3 of line 0, with 2 left/,
     apply: () =>
       mutate(fulfillment, 'countUnshipped', (count, order) =>
-        count({ ...order, history: order.history.filter(({ lines }) => lines === undefined) }),
+        count(order).map((units, line) => units + places.countPlaces(order).withCustomer[line]!),
       ),
   },
   {
@@ -315,7 +316,7 @@ export const bookMutants: readonly Mutant[] = [
     violation: /P25: order \S+ ships 3 of line 0, with 2 left/,
     apply: () =>
       mutate(fulfillment, 'countUnshipped', (count, order) =>
-        count({ ...order, history: order.history.filter(({ status }) => status !== 'refunded') }),
+        count(order).map((units, line) => units + places.countPlaces(order).removed[line]!),
       ),
   },
   {

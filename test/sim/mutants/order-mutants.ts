@@ -130,8 +130,9 @@ export const orderMutants: readonly Mutant[] = [
       mutateOrderTables(({ orders }) => ({
         orders: withOverrides(orders, {
           insert: (order, index, tags) => {
-            if (orders.get(order.id) === null) orders.insert(order, index, tags)
-            else orders.update(order, index, 'changed')
+            if (orders.get(order.id) === null) return orders.insert(order, index, tags)
+            orders.update(order, index, 'changed')
+            return order
           },
         }),
       }))

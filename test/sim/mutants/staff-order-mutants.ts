@@ -2,7 +2,6 @@
 
 import assert from 'node:assert/strict'
 import * as plans from '#features/staff-orders/node/plan.ts'
-import * as changes from '#node/shop/orders/changes/store-change.ts'
 import * as stateMachine from '#node/shop/orders/ledger/state-machine.ts'
 import * as checkout from '#node/shop/orders/placing/checkout.ts'
 import * as payments from '#node/shop/payments/reports.ts'
@@ -54,7 +53,7 @@ export const staffOrderMutants: readonly Mutant[] = [
     violation: /P21: dp_\d+ of \d+ was .*"lost":"done".*, and has taken/,
     apply: () =>
       mutate(payments, 'appendReport', (append, tables, order, entry, ...rest) =>
-        append(tables, order, { ...entry, amount: entry.amount! - 1 }, ...rest),
+        append(tables, order, 'amount' in entry ? { ...entry, amount: entry.amount! - 1 } : entry, ...rest),
       ),
   },
   {
@@ -71,8 +70,11 @@ export const staffOrderMutants: readonly Mutant[] = [
     scenario: telephoneOrder,
     violation: /P4: clerk 2 was done, and a retry is refused/,
     apply: () =>
-      mutate(stateMachine, 'withEntry', (withEntry, order, entry) =>
-        withEntry(order, entry.status === 'edited' ? { ...entry, reference: undefined } : entry),
+      mutate(stateMachine, 'withEntry', (withEntry, order, ...entries) =>
+        withEntry(
+          order,
+          ...entries.map((entry) => (entry.kind === 'edited' ? { ...entry, reference: undefined } : entry)),
+        ),
       ),
   },
   {
@@ -90,13 +92,11 @@ export const staffOrderMutants: readonly Mutant[] = [
     scenario: telephoneOrder,
     violation: /P19: the exchange \S+ has the transfers \d+, and its first order $/,
     apply: () =>
-      mutate(changes, 'storeChange', (store, tables, before, changed, position) => {
-        const history = changed.history.map((entry) =>
-          entry.exchange && entry.credit
-            ? { ...entry, status: 'credited' as const, amount: undefined }
-            : entry,
-        )
-        return store(tables, before, { ...changed, history }, position)
-      }),
+      mutate(stateMachine, 'withEntry', (withEntry, order, ...entries) =>
+        withEntry(
+          order,
+          ...entries.map((entry) => (entry.kind === 'exchanged' ? { ...entry, amount: undefined } : entry)),
+        ),
+      ),
   },
 ]

@@ -43,7 +43,8 @@ import {
   isSale,
 } from '#node/shop/orders/ledger/ledger.ts'
 import { getConfirmationDeadline, isExpired } from '#node/shop/orders/ledger/lifecycle.ts'
-import type { Hold, OrderRecord, OrderStatus } from '#node/shop/orders/order.ts'
+import type { Hold, OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderStatus } from '#node/shop/orders/parts.ts'
 import { getUncollectable } from '#node/shop/orders/shipments/cash-on-delivery.ts'
 import {
   hasParcel,

@@ -8,16 +8,10 @@ import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { listCardRows } from '#http/shop/orders/payment/gift-cards.ts'
 import { describeBefore } from '#http/shop/orders/storefront/components.ts'
-import {
-  listEvents,
-  listEventsOf,
-  getAmount,
-  type EventKind,
-  type HistoryEvent,
-} from '#node/shop/orders/ledger/events.ts'
+import type { EntryKind, EntryFields } from '#node/shop/orders/ledger/entry.ts'
+import { listEvents, listEventsOf, getAmount, type HistoryEvent } from '#node/shop/orders/ledger/events.ts'
 import { isCardPurchase } from '#node/shop/orders/ledger/gift-cards.ts'
-import type { HistoryEntry, OrderRecord } from '#node/shop/orders/order.ts'
-import { isPickup } from '#node/shop/orders/shipments/fulfillment.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { listUnsentGifts, omitGifts } from '#node/shop/orders/shipments/gifts.ts'
 import { hasShipment } from '#node/shop/orders/shipments/shipments.ts'
 import { sumGross } from '#node/shop/quotes/totals.ts'
@@ -28,7 +22,7 @@ import { getAdminFormats } from './components.ts'
  * follows, which gives the amount its sign. A refund through a gateway shows its amount only once it has
  * succeeded, so that the amount isn't listed twice.
  */
-const labels: { [Kind in EventKind]: readonly [label: string, sign?: number] } = {
+const labels: { [Kind in EntryKind]: readonly [label: string, sign?: number] } = {
   pending: [msg('Processing')],
   placed: [msg('Placed')],
   refused: [msg('Rejected')],
@@ -62,6 +56,8 @@ const labels: { [Kind in EventKind]: readonly [label: string, sign?: number] } =
   collected: [msg('Collected')],
   completed: [msg('Shipped')],
   'partially-shipped': [msg('Partially shipped')],
+  ready: [msg('Made ready for pickup')],
+  'partially-ready': [msg('Made ready for pickup')],
   overshipped: [msg('Overshipped')],
   'tracking-changed': [msg('Tracking updated')],
   'shipment-cancelled': [msg('Shipment canceled')],
@@ -80,13 +76,10 @@ function describeEvent(order: OrderRecord, shown: HistoryEvent): string {
     return hasShipment(order)
       ? t('Completed, with nothing left to ship')
       : t('Completed, with nothing to ship')
-  const isReady = isPickup(order) && (kind === 'shipped' || kind === 'partially-shipped')
   const event =
     kind === 'refund-voided' && shown.voids
       ? t('Refund and its credit voided')
-      : isReady
-        ? t('Made ready for pickup')
-        : t(labels[kind][0], 'exchange' in shown ? shown.exchange : {})
+      : t(labels[kind][0], 'exchange' in shown ? shown.exchange : {})
   // A chargeback is made by the customer's bank, and not at the provider that reports it.
   if (by === 'system')
     return name === undefined || kind === 'charged-back' || kind === 'chargeback-reversed'
@@ -97,7 +90,7 @@ function describeEvent(order: OrderRecord, shown: HistoryEvent): string {
 }
 
 /** The fields that describe an event's goods. Most kinds of events have none of these fields. */
-type Goods = Pick<HistoryEntry, 'credit' | 'restock' | 'isReturn' | 'awaited' | 'returned'>
+type Goods = Pick<EntryFields, 'credit' | 'restock' | 'isReturn' | 'awaited' | 'returned'>
 
 function describeGoods(
   { i18n }: AppContext,

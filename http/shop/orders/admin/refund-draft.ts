@@ -9,14 +9,15 @@ import type { Errors, FormValues } from '#http/core/ui/forms/fields.ts'
 import { readTrimmed } from '#http/core/ui/forms/form-input.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import { isGatewayRefund } from '#http/shop/orders/payment/refunds.ts'
+import { toEntry } from '#node/shop/orders/changes/entries.ts'
 import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
 import { getQuote, getRemainder } from '#node/shop/orders/ledger/credits.ts'
 import { sumOffset } from '#node/shop/orders/ledger/exchanges.ts'
 import { getRevision } from '#node/shop/orders/ledger/history.ts'
 import { hasHold } from '#node/shop/orders/ledger/holds.ts'
 import { getExpectedLedger, isSale } from '#node/shop/orders/ledger/ledger.ts'
+import { countReturnable } from '#node/shop/orders/ledger/places.ts'
 import { planTransition, withEntry } from '#node/shop/orders/ledger/state-machine.ts'
-import { countReturnable } from '#node/shop/orders/ledger/units.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import {
   countUnshipped,
@@ -86,8 +87,7 @@ export function createRefundValues(order: OrderRecord, { all, unshipped, assign 
 export function listDroppedGifts(order: OrderRecord, change: OrderChange): string[] {
   const plan = planTransition({ ...change, reference: '' }, order)
   if ('problem' in plan) return []
-  const status = change.to === 'refunded' ? 'refunded' : 'credited'
-  const after = withEntry(order, { status, at: '', by: 'admin', ...plan })
+  const after = withEntry(order, toEntry(change, plan, 0))
   // An order whose whole total is credited is on hold, and ends as soon as its refund is sent.
   const unsent = hasHold(after, 'credited')
     ? listUnshippedLines(order)

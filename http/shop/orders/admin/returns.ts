@@ -7,8 +7,9 @@ import { field, section, type FormValues } from '#http/core/ui/forms/fields.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { canChange } from '#http/shop/orders/permissions.ts'
+import { countPlaces } from '#node/shop/orders/ledger/places.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
-import { countCollected, isPartlyCollected } from '#node/shop/orders/shipments/fulfillment.ts'
+import { isPartlyCollected } from '#node/shop/orders/shipments/fulfillment.ts'
 import { listAwaitedReturns } from '#node/shop/orders/shipments/returns.ts'
 import type { LineUnits } from '#node/shop/orders/shipments/shipments.ts'
 import { restockCheckbox, stepForm, unitsInput } from './components.ts'
@@ -37,8 +38,8 @@ export function readRestock(
 ): boolean | undefined {
   if (restock) return restock === 'true'
   if (!isPartlyCollected(order)) return undefined
-  const collected = countCollected(order)
-  return selected.every(({ line }) => collected[line] === 0) || undefined
+  const { withCustomer } = countPlaces(order)
+  return selected.every(({ line }) => withCustomer[line] === 0) || undefined
 }
 
 /** Renders a card for each return that an order awaits, with the form that records what has arrived. */

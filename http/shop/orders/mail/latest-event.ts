@@ -19,7 +19,8 @@ import { listRefundRows } from '#http/shop/orders/payment/refund-parts.ts'
 import { destinationLines, describeDelay } from '#http/shop/orders/storefront/components.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { getAmountToPay, hasFailedTooLate } from '#node/shop/orders/ledger/due.ts'
-import { getLatest, type EventKind, type EventOf } from '#node/shop/orders/ledger/events.ts'
+import type { EntryKind } from '#node/shop/orders/ledger/entry.ts'
+import { getLatest, type EventOf } from '#node/shop/orders/ledger/events.ts'
 import { sumCards } from '#node/shop/orders/ledger/gift-cards.ts'
 import { hasHold } from '#node/shop/orders/ledger/holds.ts'
 import { getAmountDue, getCashLedger, getLedger, isAborted } from '#node/shop/orders/ledger/ledger.ts'
@@ -53,7 +54,7 @@ import { refundDue, orderNow } from './order-state.ts'
 /** Composes an email about a placed order, or returns null to send none. */
 export type Compose = (shop: AppContext, order: OrderRecord, number: string) => Content | null
 /** Composes the email about an order's latest event. */
-type Report<Kind extends EventKind> = (
+type Report<Kind extends EntryKind> = (
   shop: AppContext,
   order: OrderRecord,
   number: string,
@@ -248,6 +249,8 @@ export const reportLatest: Compose = (shop, order, number) => {
       return paid(shop, order, number, event)
     case 'shipped':
     case 'partially-shipped':
+    case 'ready':
+    case 'partially-ready':
       return shipped(shop, order, number)
     case 'tracking-changed':
       return trackingChanged(shop, order, number, event)

@@ -38,7 +38,7 @@ import { getAmountToPay, isWithdrawn } from '#node/shop/orders/ledger/due.ts'
 import { getLatest } from '#node/shop/orders/ledger/events.ts'
 import { listExchanges, sumHeld, sumOffset } from '#node/shop/orders/ledger/exchanges.ts'
 import { listCardShares } from '#node/shop/orders/ledger/gift-cards.ts'
-import { getPublishedName, getRevision } from '#node/shop/orders/ledger/history.ts'
+import { getRevision } from '#node/shop/orders/ledger/history.ts'
 import { hasHold } from '#node/shop/orders/ledger/holds.ts'
 import { getLedger, isUnpaid } from '#node/shop/orders/ledger/ledger.ts'
 import {
@@ -47,6 +47,7 @@ import {
   isUndoneExchange,
   isPaidOrShipped,
 } from '#node/shop/orders/ledger/lifecycle.ts'
+import { getPublishedName } from '#node/shop/orders/ledger/published.ts'
 import { getOrderAtRevision } from '#node/shop/orders/ledger/state-machine.ts'
 import { withLineMetadata } from '#node/shop/orders/metadata.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'

@@ -6,7 +6,8 @@ import { findTender, giftCardTenders } from '#http/shop/carts/gift-cards.ts'
 import { listExchanges } from '#node/shop/orders/ledger/exchanges.ts'
 import { isCardPurchase, listCardShares } from '#node/shop/orders/ledger/gift-cards.ts'
 import { hasHold } from '#node/shop/orders/ledger/holds.ts'
-import type { CardShare, OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import type { CardShare } from '#node/shop/orders/parts.ts'
 
 function nameShare({ isStoreCredit, isKept, paysDebt }: CardShare) {
   if (isStoreCredit) return 'giftCard.storeCredit'

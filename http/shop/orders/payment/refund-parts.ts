@@ -4,7 +4,8 @@ import type { AppContext } from '#http/core/context.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import { replacesClosedCard, sumCardPayments, sumCards } from '#node/shop/orders/ledger/gift-cards.ts'
 import { getExpectedLedger, getLedger } from '#node/shop/orders/ledger/ledger.ts'
-import type { CardShare, OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import type { CardShare } from '#node/shop/orders/parts.ts'
 import { listCardRows, previewCardRefund } from './gift-cards.ts'
 
 /** A refund that was made, or is due. What its `giftCards` leave of `amount` is paid out as money. */

@@ -17,7 +17,7 @@ import { chooseMethod } from '#http/shop/orders/payment/choice.ts'
 import { pathOrder } from '#http/shop/orders/schemas.ts'
 import { isResumable } from '#node/shop/orders/ledger/due.ts'
 import { sumCardPayments } from '#node/shop/orders/ledger/gift-cards.ts'
-import { replay } from '#node/shop/orders/ledger/ledger.ts'
+import { listSteps } from '#node/shop/orders/ledger/ledger.ts'
 import { isPaidOrShipped } from '#node/shop/orders/ledger/lifecycle.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { otherMethodSchema } from '#node/shop/payments/choice.ts'
@@ -57,7 +57,7 @@ async function cancel(visit: Visit): Promise<Response> {
   const { status, payment, number, isMatchedByEmail } = found.order
   const isAbandoned =
     sumCardPayments(found.order) > 0 &&
-    replay(found.order).every((ledger) => ledger.status !== 'paid') &&
+    listSteps(found.order).every((ledger) => ledger.status !== 'paid') &&
     !isPaidOrShipped(found.order)
   // The second request of a double click finds the order canceled, and must get the same response.
   const isUnpaid =

@@ -90,11 +90,8 @@ function nameEvent(order: OrderRecord, event: HistoryEvent) {
     // off a partially shipped order.
     case 'completed':
       return hasParcel(order) ? null : event.kind
-    case 'shipped':
     case 'overshipped':
       return nameShipped(order)
-    case 'partially-shipped':
-      return isPickup(order) ? 'partially-ready' : event.kind
     case 'contact-changed':
       return 'changed'
     case 'charged-back':

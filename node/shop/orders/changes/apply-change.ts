@@ -3,12 +3,15 @@
 import { type EntryPosition } from '#node/core/log/commands.ts'
 import { formatInstant } from '#node/core/log/outcome.ts'
 import { failed } from '#node/core/module.ts'
+import type { HistoryEntry } from '#node/shop/orders/ledger/entry.ts'
 import { findLatest, listEvents } from '#node/shop/orders/ledger/events.ts'
 import { listRelated, sumHeld } from '#node/shop/orders/ledger/exchanges.ts'
 import { getRevision } from '#node/shop/orders/ledger/history.ts'
 import { isInReview, withHold } from '#node/shop/orders/ledger/holds.ts'
 import { isSale } from '#node/shop/orders/ledger/ledger.ts'
 import { canReopen } from '#node/shop/orders/ledger/lifecycle.ts'
+import { fitsOldShape } from '#node/shop/orders/ledger/old-shape/encoder.ts'
+import { countOutcomes } from '#node/shop/orders/ledger/places.ts'
 import { findByReference } from '#node/shop/orders/ledger/references.ts'
 import { repriceRestored } from '#node/shop/orders/ledger/repricing.ts'
 import { isRetryOf } from '#node/shop/orders/ledger/retries.ts'
@@ -18,8 +21,7 @@ import {
   rejectRefund,
   withEntry,
 } from '#node/shop/orders/ledger/state-machine.ts'
-import { countOutcomes } from '#node/shop/orders/ledger/units.ts'
-import type { HistoryEntry, OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { findAccess } from '#node/shop/orders/owner.ts'
 import { insert } from '#node/shop/orders/placing/insert.ts'
@@ -31,11 +33,10 @@ import {
   withTracking,
 } from '#node/shop/orders/shipments/shipment-rules.ts'
 import { listShipments } from '#node/shop/orders/shipments/shipments.ts'
-import { omitUndefined } from '#util/id-schemas.ts'
 import type { LogIndex, OrderId, UserId } from '#util/ids.ts'
 import { withCards } from './card-refunds.ts'
 import { billExchange, restoreCredited, planRestoring, voidsCredit } from './credit-voids.ts'
-import { createEntry } from './entries.ts'
+import { createEntry, toEntry } from './entries.ts'
 import type { Rejection, Plan, TransitionBody } from './order-change.ts'
 import { noSuchOrder, reject, checkRevision, toOutcome, type Changed } from './outcome.ts'
 import { hasLostContact } from './pending-erasure.ts'
@@ -60,7 +61,7 @@ function cancelBeforePlacement(
   position: EntryPosition,
 ): Changed {
   const at = formatInstant(position.atMs)
-  const order: OrderRecord = {
+  const empty: OrderRecord = {
     id,
     number: null,
     user,
@@ -71,9 +72,10 @@ function cancelBeforePlacement(
     total: 0,
     catalogVersion: tables.versions.current().version,
     createdAt: at,
-    history: [{ status: 'cancelled', at, by: 'user' }],
+    history: [],
   }
-  insert(tables, order, position.index, [])
+  insert(tables, withEntry(empty, createEntry('cancelled', { user }, position.atMs)), position.index, [])
+  const order = tables.orders.read(id)
   return toOutcome(order, order)
 }
 
@@ -146,6 +148,15 @@ function checkRequested({ orders }: OrderRows, order: OrderRecord, { to }: Trans
   return checkRequestedStay(order, shipment, orders.countRequested?.(order) ?? [])
 }
 
+/** Rejects an undo whose effects the old shape of entries can't express, while the shop has to write that shape. */
+function checkStorable(tables: OrderRows, order: OrderRecord, change: TransitionBody, plan: Plan) {
+  const isUndo = change.to === 'reopened' || plan.voids !== undefined
+  if (!isUndo || tables.supports({ level: 5 })) return null
+  return fitsOldShape(withEntry(order, toEntry(change, plan, 0)), order)
+    ? null
+    : ({ problem: 'this can be undone once the upgrade is finalized' } satisfies Rejection)
+}
+
 /**
  * Returns whether a change should reopen a canceled order: the change reports that the order's parcel has
  * left anyway, and nothing prevents reopening.
@@ -178,9 +189,8 @@ function reopenToShip(
  * Rejects new tracking for an earlier parcel of an erased order. Tracking is personal data, and the order
  * has already closed, so no later change would erase the tracking again.
  */
-function checkTracking(tables: OrderRows, order: OrderRecord, { to }: TransitionBody, plan: Plan) {
-  const isCorrection = to === 'shipped' && plan.status === 'changed'
-  return isCorrection && order.erasure === undefined && hasLostContact(tables, order)
+function checkTracking(tables: OrderRows, order: OrderRecord, { kind }: Plan) {
+  return kind === 'tracking-changed' && order.erasure === undefined && hasLostContact(tables, order)
     ? ({ problem: 'the order has no contact, or it was erased', path: 'shipment' } satisfies Rejection)
     : null
 }
@@ -210,17 +220,11 @@ function commitTransition(
   repriced: readonly OrderRecord[],
   position: EntryPosition,
 ): OrderRecord {
-  const { to, reference, restock, today = '9999' } = change
-  // The entry's status is normally the requested target, `to`. Where the two differ, the plan has the status.
-  const status = plan.status ?? (to as HistoryEntry['status'])
-  const entry = {
-    ...createEntry(status, change, position.atMs),
-    ...omitUndefined({ reference, restock }),
-    ...plan,
-  }
+  const { to, today = '9999' } = change
   // Completing an order hands over its downloads, so the last parcel must not do that before their release.
-  if (plan.status === 'shipped' && awaitsDownload(tables, order, () => today))
-    entry.status = 'partially-shipped'
+  const { kind } = plan
+  const isEarly = (kind === 'shipped' || kind === 'ready') && awaitsDownload(tables, order, () => today)
+  const entry = toEntry(change, isEarly ? { ...plan, kind: `partially-${kind}` } : plan, position.atMs)
   let { before, after } =
     to === 'reopened' || plan.voids !== undefined
       ? prepareEntry(tables, order.id, entry, repriced, position)
@@ -268,8 +272,9 @@ export function applyTransition(tables: OrderRows, change: TransitionBody, posit
     return requestCancellation(tables, before, position.index)
   const restoring =
     checkHeld(tables, before, change, plan) ??
-    checkTracking(tables, before, change, plan) ??
+    checkTracking(tables, before, plan) ??
     checkRequested(tables, before, change, plan) ??
+    checkStorable(tables, before, change, plan) ??
     planRestoring(tables, before, change, plan)
   if ('problem' in restoring) return reject(restoring, before)
   const { repriced, follows } = restoring

@@ -26,6 +26,6 @@ export function applyExpiry(
     tables.orders.rewrite({ ...before, ...startConfirmation(tables, before, position.atMs) }, null)
     return succeeded(false)
   }
-  const { effect } = appendEntry(tables, before, bySystem('cancelled', position.atMs), position)
+  const { effect } = appendEntry(tables, before, bySystem('expired', position.atMs), position)
   return succeeded(true, effect)
 }

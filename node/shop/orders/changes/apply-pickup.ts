@@ -1,8 +1,7 @@
 import type { EntryPosition } from '#node/core/log/commands.ts'
-import { findLatest } from '#node/shop/orders/ledger/events.ts'
 import { withEntry } from '#node/shop/orders/ledger/state-machine.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
-import { awaitsPickup } from '#node/shop/orders/shipments/fulfillment.ts'
+import { awaitsPickup, isCollected } from '#node/shop/orders/shipments/fulfillment.ts'
 import { createEntry } from './entries.ts'
 import type { TransitionBody } from './order-change.ts'
 import { checkRevision, noSuchOrder, reject, toOutcome, type Changed } from './outcome.ts'
@@ -20,12 +19,12 @@ export function applyPickup(
   const before = tables.orders.get(body.order)
   if (before === null) return noSuchOrder
   if (!awaitsPickup(before))
-    return findLatest(before, 'collected', 'shipment-cancelled')?.kind === 'collected'
+    return isCollected(before)
       ? toOutcome(before, null)
       : reject({ problem: 'the order has nothing that is ready for pickup' }, before)
   const outdated = checkRevision(before, body.revision)
   if (outdated !== null) return outdated
-  const entry = { ...createEntry('changed', body, position.atMs), isCollected: true } as const
+  const entry = createEntry('collected', body, position.atMs)
   const stored = storeChange(tables, before, withEntry(before, entry), position)
   return toOutcome(stored, stored)
 }

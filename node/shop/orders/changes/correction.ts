@@ -128,7 +128,7 @@ export function applyCorrection(
   const addressChange = isSameAddress ? {} : { addressChangeIndex: position.index }
   const after = withEntry(
     { ...before, contact, ...emailChange, ...addressChange },
-    createEntry('changed', correction, position.atMs),
+    createEntry('contact-changed', correction, position.atMs),
   )
   tables.orders.setContact(after)
   return update(tables, before, after, position)

@@ -17,7 +17,7 @@ import { listUnshippedLines, pickLines } from '#node/shop/orders/shipments/fulfi
 import { listSurplusGifts } from '#node/shop/orders/shipments/gifts.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
-import { createEntry } from './entries.ts'
+import { createEntry, toEntry } from './entries.ts'
 import type { Rejection, Plan, TransitionBody } from './order-change.ts'
 import { findReissueProblem, reissueInvoice, checkRepricing } from './reissue.ts'
 import { checkCustomer, checkLimits, reopen, restartDeadline, checkReopening } from './reopening.ts'
@@ -27,7 +27,7 @@ type CreditVoid = { readonly order: OrderRecord; readonly plan: Plan }
 
 /** Returns the order as it will be after the planned void. */
 function toVoided({ order, plan }: CreditVoid): OrderRecord {
-  return withEntry(order, { ...createEntry('voided', {}, 0), ...plan })
+  return withEntry(order, toEntry({ to: 'voided' }, plan, 0))
 }
 
 /**

@@ -4,13 +4,9 @@ import { z } from 'zod'
 import { contactSchema } from '#crdt/order-details.ts'
 import { orderLinesMax } from '#node/shop/carts/cart.ts'
 import { commandDayField } from '#node/shop/catalog/release-date.ts'
+import type { EntryFields } from '#node/shop/orders/ledger/entry.ts'
 import { personalKeysSchema } from '#node/shop/orders/metadata.ts'
-import {
-  orderStepSchema,
-  referenceLengthMax,
-  releasableHoldSchema,
-  type HistoryEntry,
-} from '#node/shop/orders/order.ts'
+import { orderStepSchema, referenceLengthMax, releasableHoldSchema } from '#node/shop/orders/order.ts'
 import { trackingSchema } from '#node/shop/orders/shipments/tracking.ts'
 import { orderIdSchema, text, userIdSchema } from '#util/id-schemas.ts'
 import { nested, withValues, type Message } from '#util/message.ts'
@@ -156,29 +152,10 @@ export type TransitionBody = z.infer<typeof transitionBody>
 /** A transition that an administrator or an integration requests. */
 export type OrderChange = Omit<TransitionBody, 'order' | 'user'>
 /**
- * What a transition adds to its history entry: the amounts and units. It has a `status` only if the entry's
- * status differs from the change's `to`.
+ * What a transition adds to its history entry: the amounts and units. It has a `kind` only if the entry's kind
+ * differs from the change's `to`.
  */
-export type Plan = Partial<
-  Pick<
-    HistoryEntry,
-    | 'amount'
-    | 'credit'
-    | 'giftCards'
-    | 'isReturn'
-    | 'status'
-    | 'lines'
-    | 'overshipped'
-    | 'shipment'
-    | 'isChargeback'
-    | 'voids'
-    | 'voidsReturn'
-    | 'isUnshipping'
-    | 'awaited'
-    | 'returned'
-    | 'returnOf'
-  >
->
+export type Plan = Omit<EntryFields, 'at' | 'by' | 'name' | 'reference' | 'restock' | 'effects'>
 /**
  * Why a transition is not allowed. `path` names the field at fault, and `max` its limit, in units or minor
  * units.

@@ -1,6 +1,7 @@
 /** Stores a change together with what it does to the order's exchanges: their offsets and their prices. */
 
 import type { EntryPosition } from '#node/core/log/commands.ts'
+import type { HistoryEntry } from '#node/shop/orders/ledger/entry.ts'
 import { listExchanges, planOffsets, withVersions } from '#node/shop/orders/ledger/exchanges.ts'
 import {
   isCardPurchase,
@@ -8,24 +9,16 @@ import {
   sumCardPayments,
   sumCards,
 } from '#node/shop/orders/ledger/gift-cards.ts'
-import { getExpectedLedger, isAborted } from '#node/shop/orders/ledger/ledger.ts'
+import { getExpectedLedger } from '#node/shop/orders/ledger/ledger.ts'
 import { pickItems, withItems, withEntry } from '#node/shop/orders/ledger/state-machine.ts'
-import type { CardShare, HistoryEntry, OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
+import type { CardShare } from '#node/shop/orders/parts.ts'
 import type { OrderId } from '#util/ids.ts'
 import { bySystem } from './entries.ts'
 import { toOutcome, type Changed } from './outcome.ts'
 import { reissueInvoice } from './reissue.ts'
 import { recordEntry, storeChange } from './store-change.ts'
-
-/**
- * Appends an entry that moves money between related orders. If that entry would end an open order like a full
- * refund, it gets `keepsLines`, so that the order's free items still ship.
- */
-export function withOffset(order: OrderRecord, entry: HistoryEntry): OrderRecord {
-  const after = withEntry(order, entry)
-  return isAborted(order.status, after.status) ? withEntry(order, { ...entry, keepsLines: true }) : after
-}
 
 /**
  * Updates the offsets between an order and its exchanges. An offset is the money that moves from the original
@@ -46,9 +39,9 @@ export function settleExchanges(
   const { read } = tables.orders
   const append = (id: OrderId, amount: number, other: OrderId): void => {
     const before = read(id)
-    const after = withOffset(before, {
-      ...bySystem(amount > 0 ? 'paid' : 'refunded', position.atMs),
-      amount: Math.abs(amount),
+    const after = withEntry(before, {
+      ...bySystem('offset', position.atMs),
+      amount,
       exchange: { order: other, number: read(other).number! },
     })
     if (expected.find((item) => item.id === id)) recordEntry(tables, before, after, position.index)
@@ -66,8 +59,8 @@ export function settleExchanges(
 }
 
 /**
- * If `repriced` contains the order, returns the order with those new prices, and with an `edited` entry by
- * `system` in its history. Otherwise returns the order unchanged.
+ * If `repriced` contains the order, returns the order with those new prices, and with the entry `repriced`
+ * in its history. Otherwise returns the order unchanged.
  */
 export function withRepricing(
   order: OrderRecord,
@@ -76,7 +69,7 @@ export function withRepricing(
 ): OrderRecord {
   const priced = repriced.find((item) => item.id === order.id)
   if (priced === undefined) return order
-  const entry = { ...bySystem('edited', atMs), keepsLines: true, previous: pickItems(order) } as const
+  const entry = { ...bySystem('repriced', atMs), previous: pickItems(order) }
   return withEntry(withItems(order, pickItems(priced)), entry)
 }
 

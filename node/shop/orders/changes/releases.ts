@@ -30,7 +30,7 @@ export const completeOrder = command('order.complete', {
     return succeeded(
       null,
       isReady(rows, order)
-        ? appendEntry(rows, order, bySystem('shipped', position.atMs), position).effect
+        ? appendEntry(rows, order, bySystem('completed', position.atMs), position).effect
         : undefined,
     )
   },

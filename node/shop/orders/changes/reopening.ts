@@ -10,7 +10,7 @@ import { isInReview } from '#node/shop/orders/ledger/holds.ts'
 import { countDocuments, listDueDocuments } from '#node/shop/orders/ledger/invoicing.ts'
 import { isOpenStatus, isSale } from '#node/shop/orders/ledger/ledger.ts'
 import { canExpire, isByStaff } from '#node/shop/orders/ledger/lifecycle.ts'
-import { countRestocked } from '#node/shop/orders/ledger/units.ts'
+import { countPlaces } from '#node/shop/orders/ledger/places.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { startConfirmation, startDeadline } from '#node/shop/orders/placing/deadlines.ts'
@@ -67,8 +67,8 @@ export function checkLimits(
   released: OrderRecord['lines'] = [],
 ): Rejection | null {
   const path = 'ignoreLimits'
-  const earlier = countRestocked(before)
-  const later = countRestocked(after)
+  const earlier = countPlaces(before).stock
+  const later = countPlaces(after).stock
   const needed = before.lines.map((line, index) => ({ ...line, quantity: earlier[index]! - later[index]! }))
   const freed = released.map((line) => ({ ...line, quantity: -line.quantity }))
   for (const { variant, title, quantity: units } of sumByVariant([...needed, ...freed])) {

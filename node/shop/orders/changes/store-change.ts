@@ -5,7 +5,6 @@
 import type { EntryPosition } from '#node/core/log/commands.ts'
 import { formatInstant } from '#node/core/log/outcome.ts'
 import { getLatest } from '#node/shop/orders/ledger/events.ts'
-import { getPublishedName, getRevision } from '#node/shop/orders/ledger/history.ts'
 import { isInReview, withHold } from '#node/shop/orders/ledger/holds.ts'
 import {
   issueDocuments,
@@ -13,23 +12,15 @@ import {
   withInvoicedRevision,
   isDueForInvoice,
 } from '#node/shop/orders/ledger/invoicing.ts'
-import { findImpliedStatus, isAborted, isOpenStatus } from '#node/shop/orders/ledger/ledger.ts'
+import { isAborted, isOpenStatus } from '#node/shop/orders/ledger/ledger.ts'
 import { canExpire } from '#node/shop/orders/ledger/lifecycle.ts'
-import { getOrderAtRevision, withEntry } from '#node/shop/orders/ledger/state-machine.ts'
-import { countRestocked } from '#node/shop/orders/ledger/units.ts'
+import { countPlaces } from '#node/shop/orders/ledger/places.ts'
+import { getPublishedName, findImpliedStatus } from '#node/shop/orders/ledger/published.ts'
+import { withEntry } from '#node/shop/orders/ledger/state-machine.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
-import {
-  listPreorderedDownloads,
-  isReadyToComplete,
-  awaitsPickup,
-} from '#node/shop/orders/shipments/fulfillment.ts'
-import {
-  countOvershipped,
-  hasShipment,
-  isShipment,
-  isShipmentUndo,
-} from '#node/shop/orders/shipments/shipments.ts'
+import { listPreorderedDownloads, isReadyToComplete } from '#node/shop/orders/shipments/fulfillment.ts'
+import { hasShipment, isShipment, isShipmentUndo } from '#node/shop/orders/shipments/shipments.ts'
 import type { LogIndex } from '#util/ids.ts'
 import { bySystem } from './entries.ts'
 
@@ -44,8 +35,8 @@ function release(
   after: OrderRecord,
   index: LogIndex,
 ): void {
-  const earlier = countRestocked(before)
-  for (const [line, units] of countRestocked(after).entries())
+  const earlier = countPlaces(before).stock
+  for (const [line, units] of countPlaces(after).stock.entries())
     if (units !== earlier[line]) stock.add(after.lines[line]!.variant, units - earlier[line]!, index)
   const code = after.quote?.discountCode ?? null
   if (isAborted(before.status, after.status) && !hasShipment(after)) {
@@ -87,32 +78,24 @@ function withMarks(order: OrderRecord): OrderRecord {
   const isOvershipped = isShipment(event) && event.overshipped !== undefined
   const isDecided = isShipment(event) || !isOpenStatus(order.status)
   const decided = isDecided ? withHold(marked, 'cancellation-requested', false) : marked
-  const isBack = isShipmentUndo(event) && !countOvershipped(order).some((units) => units > 0)
+  const isBack = isShipmentUndo(event) && !countPlaces(order).overshipped.some(Boolean)
   return isOvershipped || isBack ? withHold(decided, 'overshipped', isOvershipped) : decided
 }
 
 /**
- * Returns the order with `awaitsPickup` updated. Only an entry that puts goods on the counter, or back into
- * the order, sets it. So a refund does not list a pickup that has never had the mark.
+ * Stores an order with a new history entry, publishes the entry's events, and updates the stock. Returns the stored
+ * order.
  */
-function withPickupMark(order: OrderRecord): OrderRecord {
-  const { awaitsPickup: isMarked, ...unmarked } = order
-  if (!awaitsPickup(order)) return unmarked
-  const isNew = (): boolean =>
-    isShipment(getLatest(order)) || !awaitsPickup(getOrderAtRevision(order, getRevision(order) - 1))
-  return isMarked || isNew() ? { ...unmarked, awaitsPickup: true } : unmarked
-}
-
-/** Stores an order with a new history entry, publishes the entry's events, and updates the stock. */
 export function recordEntry(
   tables: OrderRows,
   before: OrderRecord,
   after: OrderRecord,
   index: LogIndex,
-): void {
-  tables.orders.rewrite(after, index)
+): OrderRecord {
+  const stored = tables.orders.rewrite(after, index)
   publishEntry(tables, before.status, after)
   release(tables, before, after, index)
+  return stored
 }
 
 /**
@@ -126,7 +109,7 @@ export function recordChange(
   given: OrderRecord,
   { index, atMs }: EntryPosition,
 ): OrderRecord {
-  const changed = withInvoicedRevision(tables, withPickupMark(withMarks(given)))
+  const changed = withInvoicedRevision(tables, withMarks(given))
   const { withheldDocuments: withheld = [] } = changed
   const { seller } = tables.pricing.checkoutSettings
   const due = listDueDocuments(tables, changed, seller !== null && isDueForInvoice(before, changed))
@@ -135,12 +118,12 @@ export function recordChange(
   // they must print the invoice's number.
   const isWithheld = due.length > 0 && (isInReview(changed) || withheld.includes(0))
   const after = isWithheld ? { ...changed, withheldDocuments: [...withheld, ...due] } : changed
-  recordEntry(tables, before, after, index)
+  const stored = recordEntry(tables, before, after, index)
   // The command that creates an exchange settles its returns, because only that command knows the new items.
   if (hasShipment(before) && getLatest(after).kind !== 'exchanged')
     tables.orders.settleReturns?.(before, after, atMs)
   if (!isWithheld) issueDocuments(tables, after, due, seller, formatInstant(atMs))
-  return after
+  return stored
 }
 
 /**
@@ -164,5 +147,5 @@ export function storeChange(
  */
 export function completeIfReady(tables: OrderRows, order: OrderRecord, position: EntryPosition): void {
   if (isReadyToComplete(order) && listPreorderedDownloads(order).length === 0)
-    storeChange(tables, order, withEntry(order, bySystem('shipped', position.atMs)), position)
+    storeChange(tables, order, withEntry(order, bySystem('completed', position.atMs)), position)
 }

@@ -5,13 +5,13 @@ import { isCardPurchase } from '#node/shop/orders/ledger/gift-cards.ts'
 import { isOpenStatus } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { listPreorderedDownloads, listUnshippedLines } from '#node/shop/orders/shipments/fulfillment.ts'
-import { countOvershipped } from '#node/shop/orders/shipments/shipments.ts'
+import { listShipments } from '#node/shop/orders/shipments/shipments.ts'
 import { hasDispute } from '#node/shop/orders/unfinished-business.ts'
 
 function isAdjusted(order: OrderRecord): boolean {
   if (order.status === 'refunded' || order.exchangeFor !== undefined) return true
   if (listEvents(order).some((event) => event.isVoided || getCredit(event) !== undefined)) return true
-  return countOvershipped(order).some((units) => units > 0)
+  return listShipments(order).some(({ overshipped }) => overshipped !== undefined)
 }
 
 function listDiscountCodes({ quote, exchangeFor }: OrderRecord): string[] {

@@ -11,8 +11,9 @@ import {
 } from '#node/shop/quotes/credits.ts'
 import type { Quote } from '#node/shop/quotes/quote.ts'
 import { computeTotals } from '#node/shop/quotes/totals.ts'
-import { getCredit, listEvents, type HasHistory } from './events.ts'
-import { findFirstCurrent, isAborted, replayCurrent, type LedgerOrder } from './ledger.ts'
+import { getCredit, listEvents, listEventsOf } from './events.ts'
+import type { HasHistory, LedgerOrder } from './history.ts'
+import { findAbort, findFirstCurrent } from './ledger.ts'
 
 /**
  * Returns a placed order's quote. An order without tax, shipping and discount code stores none, so its quote
@@ -45,8 +46,8 @@ export function sumCredits(order: HasHistory): number {
 }
 
 /** Returns an order's total after its edits, but before its other credits. */
-export function getEditedTotal({ total, history }: LedgerOrder): number {
-  return total - sumBy(history, ({ status, credit }) => (status === 'edited' ? (credit?.total ?? 0) : 0))
+export function getEditedTotal(order: LedgerOrder): number {
+  return order.total - sumBy(listEventsOf(order, 'edited'), ({ credit }) => credit?.total ?? 0)
 }
 
 /**
@@ -54,16 +55,16 @@ export function getEditedTotal({ total, history }: LedgerOrder): number {
  * they include a computed credit for everything that remained.
  */
 export function listCredits(order: LedgerOrder): Credit[] {
+  const credits = listStoredCredits(order)
+  const abort = findAbort(order)
+  if (abort === undefined) return credits
   const quote = getQuote(order)
-  const credits: Credit[] = []
-  for (const { entry, before, status } of replayCurrent(order)) {
-    if (entry.credit !== undefined) credits.push(entry.credit)
-    if (!isAborted(before, status)) continue
-    const remainder = computeRemainder(quote, credits)
-    const rest = computeCredit(quote, remainder, requestAll(remainder))
-    if (rest.lines.length > 0 || rest.shipping !== null) credits.push(rest)
-  }
-  return credits
+  const earlier = listStoredCredits(order, abort.index + 1)
+  const remainder = computeRemainder(quote, earlier)
+  const rest = computeCredit(quote, remainder, requestAll(remainder))
+  return rest.lines.length > 0 || rest.shipping !== null
+    ? credits.toSpliced(earlier.length, 0, rest)
+    : credits
 }
 
 /** Returns the units, the shipping and the amounts that can still be credited. */

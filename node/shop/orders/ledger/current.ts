@@ -14,8 +14,8 @@ import { scale } from '#node/shop/quotes/rounding.ts'
 import { sumByRate, withSums, type Totals } from '#node/shop/quotes/totals.ts'
 import type { Metadata } from '#util/metadata.ts'
 import { getQuote, listStoredCredits } from './credits.ts'
-import type { HasHistory } from './events.ts'
-import { withPlanned } from './history.ts'
+import { withPlanned } from './decide.ts'
+import type { HasHistory } from './history.ts'
 
 type Items = Pick<OrderRecord, 'lines' | 'quote' | 'total' | 'lineMetadata'>
 
@@ -88,6 +88,6 @@ export function getCurrent(order: Items & HasHistory): CurrentItems {
  * Returns the order with a hypothetical credit appended, to compute what the credit would leave. Never store
  * the result.
  */
-export function withCredit(order: OrderRecord, credit: Credit | undefined): OrderRecord {
-  return withPlanned(order, { status: 'credited', credit })
+export function withCredit(order: OrderRecord, credit: Credit | undefined, isReturn?: true): OrderRecord {
+  return credit ? withPlanned(order, { kind: 'credited', credit, isReturn }) : order
 }

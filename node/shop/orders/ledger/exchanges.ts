@@ -5,10 +5,11 @@
  */
 
 import { sumBy } from 'es-toolkit/math'
-import type { CardShare, OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import type { CardShare } from '#node/shop/orders/parts.ts'
 import type { OrderId } from '#util/ids.ts'
 import { getEditedTotal } from './credits.ts'
-import { listEventsOf, listEvents } from './events.ts'
+import { listEventsOf } from './events.ts'
 import { listCardShares, sumCards } from './gift-cards.ts'
 import { getCashLedger, getExpectedLedger, isUnpaid } from './ledger.ts'
 import { canReopen } from './lifecycle.ts'
@@ -128,10 +129,17 @@ export function planOffsets(read: ReadOrder, changed: OrderRecord): OffsetChange
  * Returns the related order that last got money from this order, if this order's payment state says that it
  * was refunded, although all its "refunds" are offsets, and no money went to the customer.
  */
-export function findOffsetRecipient({ payment, history }: OrderRecord) {
-  const refunds = history.filter(({ status }) => status === 'refunded')
-  const isRefunded = payment === 'refunded' || payment === 'partially-refunded'
-  return isRefunded && refunds.every(({ exchange }) => exchange) ? refunds.at(-1)?.exchange : undefined
+export function findOffsetRecipient(order: OrderRecord) {
+  if (order.payment !== 'refunded' && order.payment !== 'partially-refunded') return undefined
+  const recipients = listOutflows(order).map((event) => ('exchange' in event ? event.exchange : undefined))
+  return recipients.every(Boolean) ? recipients.at(-1) : undefined
+}
+
+/** Returns the events that have taken money from an order: refunds, chargebacks, and offsets that it has given. */
+function listOutflows(order: OrderRecord) {
+  return listEventsOf(order, 'refunded', 'charged-back', 'exchanged', 'offset').filter(({ kind, amount }) =>
+    kind === 'offset' ? amount < 0 : amount !== undefined,
+  )
 }
 
 /**
@@ -165,6 +173,6 @@ function listOwnOffsets(order: OrderRecord) {
  * then went to the exchange, and not back to the customer.
  */
 export function isExchanged(order: OrderRecord): boolean {
-  const last = listEvents(order)[order.history.findLastIndex(({ status }) => status === 'refunded')]
+  const last = listOutflows(order).at(-1)
   return order.status === 'refunded' && last?.kind === 'exchanged' && !last.isVoided
 }

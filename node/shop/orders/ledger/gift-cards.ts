@@ -4,8 +4,10 @@
  */
 
 import { sumBy } from 'es-toolkit/math'
-import type { CardShare, OrderRecord } from '#node/shop/orders/order.ts'
-import { listEventsOf, type HasHistory } from './events.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import type { CardShare } from '#node/shop/orders/parts.ts'
+import { listEventsOf } from './events.ts'
+import type { HasHistory } from './history.ts'
 import { listTransfers } from './references.ts'
 
 /** Returns whether an order buys gift cards. It then has no other items, and is no sale of goods. */

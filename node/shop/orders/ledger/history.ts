@@ -1,28 +1,39 @@
-/** Works on an order's stored history as a list, without interpreting its entries. `events.ts` does that. */
+/** Works on an order's history as a list, without interpreting its entries. Every entry has today's shape here. */
 
-import type { HistoryEntry, OrderItems, OrderRecord } from '#node/shop/orders/order.ts'
-import type { HasHistory } from './events.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderItems } from '#node/shop/orders/parts.ts'
+import type { HistoryEntry } from './entry.ts'
+import { readOldEffects } from './old-shape/effects-reader.ts'
+import { hasOldShape, readOldEntries } from './old-shape/reader.ts'
+
+/** An order, or any other value with an order's history. */
+export type HasHistory = Pick<OrderRecord, 'history' | 'quote'>
+/** The fields of an order from which its ledger is computed. */
+export type LedgerOrder = HasHistory & Pick<OrderRecord, 'total' | 'lines' | 'awaitsPickup'>
 
 /** Returns an order's revision: the number of entries in its history. */
-export function getRevision({ history }: HasHistory): number {
+export function getRevision({ history }: Pick<OrderRecord, 'history'>): number {
   return history.length
 }
 
-/**
- * Returns the name under which a history entry is published to webhooks, the audit log and metrics. That is
- * the entry's stored `status`, which several kinds of events share. So don't use it to tell events apart.
- * @param index By default, the latest entry. The entry must exist.
- */
-export function getPublishedName({ history }: HasHistory, index = -1): HistoryEntry['status'] {
-  return history.at(index)!.status
+/** Like `listEntries`, but faster, because the entries may lack their effects. */
+export function listBareEntries({ history, quote }: HasHistory): HistoryEntry[] {
+  return hasOldShape(history) ? readOldEntries(history, quote?.shippingMethod?.pickup !== undefined) : history
 }
 
-/**
- * Returns the order with a hypothetical entry appended, to compute what the entry would leave. The order's
- * derived fields, such as its status, stay as they are. Never store the result.
- */
-export function withPlanned(order: OrderRecord, entry: Omit<HistoryEntry, 'at' | 'by'>): OrderRecord {
-  return { ...order, history: [...order.history, { at: '', by: 'admin', ...entry }] }
+/** The entries of each old order that is still in memory. A change copies an order, and never mutates it. */
+const converted = new WeakMap<LedgerOrder, HistoryEntry[]>()
+
+/** Returns an order's entries with their effects, oldest first. */
+export function listEntries(order: LedgerOrder): HistoryEntry[] {
+  const { history } = order
+  if (!hasOldShape(history)) return history
+  return converted.getOrInsertComputed(order, () => {
+    const entries = listBareEntries(order)
+    for (const [index, effects] of readOldEffects(order, history).entries())
+      if (effects) entries[index]!.effects = effects
+    return entries
+  })
 }
 
 /** Returns the order with `change` applied to its items, and to the items that it had before each edit. */
@@ -31,7 +42,7 @@ export function mapItems(
   change: <Items extends OrderItems>(items: Items) => Items,
 ): OrderRecord {
   const history = order.history.map((entry) =>
-    entry.previous ? { ...entry, previous: change(entry.previous) } : entry,
+    'previous' in entry && entry.previous ? { ...entry, previous: change(entry.previous) } : entry,
   )
-  return { ...change(order), history }
+  return { ...change(order), history: history as OrderRecord['history'] }
 }

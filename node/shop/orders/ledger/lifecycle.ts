@@ -2,10 +2,11 @@
 
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { isShipment } from '#node/shop/orders/shipments/shipments.ts'
-import { findLatest, listEvents, listEventsOf, type HasHistory } from './events.ts'
+import { findLatest, listEvents, listEventsOf } from './events.ts'
 import { sumCardPayments } from './gift-cards.ts'
+import type { HasHistory, LedgerOrder } from './history.ts'
 import { isInReview } from './holds.ts'
-import { listPayments, getLedger, replay, type LedgerOrder } from './ledger.ts'
+import { listPayments, getLedger, listSteps } from './ledger.ts'
 
 /** Returns whether staff created an order. Its contact is then trusted. */
 export function isByStaff({ history }: HasHistory): boolean {
@@ -20,7 +21,7 @@ export function isByStaff({ history }: HasHistory): boolean {
 export function isPaidOrShipped(order: LedgerOrder): boolean {
   const cards = sumCardPayments(order)
   return (
-    (cards > 0 && replay(order).some(({ status }) => status === 'shipped')) ||
+    (cards > 0 && listSteps(order).some(({ status }) => status === 'shipped')) ||
     getLedger(order).paid > cards ||
     listEvents(order).some(
       (event) => isShipment(event) || (event.kind === 'completed' && event.by !== 'system'),

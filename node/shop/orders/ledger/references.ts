@@ -4,7 +4,9 @@
  */
 
 import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
-import { listEvents, listEventsOf, type EventKind, type HistoryEvent, type HasHistory } from './events.ts'
+import type { EntryKind } from './entry.ts'
+import { listEvents, listEventsOf, type HistoryEvent } from './events.ts'
+import type { HasHistory } from './history.ts'
 
 type Named = Pick<OrderChange, 'to' | 'reference'>
 
@@ -13,8 +15,10 @@ type Named = Pick<OrderChange, 'to' | 'reference'>
  * that was requested at a payment gateway counts as `refunded` too. A retry then finds the refund, whether
  * the first attempt went through the gateway or was recorded by hand.
  */
-const changes: { [Kind in EventKind]?: Named['to'] } = {
+const changes: { [Kind in EntryKind]?: Named['to'] } = {
   'partially-shipped': 'shipped',
+  ready: 'shipped',
+  'partially-ready': 'shipped',
   overshipped: 'shipped',
   completed: 'shipped',
   'tracking-changed': 'shipped',
@@ -73,4 +77,9 @@ export function findVoidable(order: HasHistory, { to, reference }: Named) {
   return listVoidable(order).find(
     (event) => event.reference === reference && (event.kind === 'paid') === (to === 'payment-voided'),
   )
+}
+
+/** Returns the refund or chargeback that a payment provider has last reported under a reference, if any. */
+export function findReported(order: HasHistory, kind: 'refunded' | 'charged-back', reference: string | null) {
+  return listEventsOf(order, kind).findLast((event) => event.by === 'system' && event.reference === reference)
 }

@@ -11,6 +11,7 @@ import { computeTaxes, sumGross, toTaxable } from '#node/shop/quotes/totals.ts'
 import type { OrderId } from '#util/ids.ts'
 import { getQuote, listStoredCredits, sumCredits } from './credits.ts'
 import { getCurrent } from './current.ts'
+import { getLatest } from './events.ts'
 import { listExchanges, listRelated, listWithExchanges, withVersions, type ReadOrder } from './exchanges.ts'
 import { getCashLedger, isSale } from './ledger.ts'
 import {
@@ -127,7 +128,8 @@ export function repriceRestored(read: ReadOrder, versions: readonly OrderRecord[
   const related = listRelated(read, read(restored.id))
   if (related.length === 1) return []
   const readAfter = withVersions((id) => related.find((item) => item.id === id)!, versions)
-  const { voids } = restored.history.at(-1)!
+  const latest = getLatest(restored)
+  const voids = latest.kind === 'return-voided' ? latest.voids.index : undefined
   const exchange = listExchanges(restored).find((exchange) => exchange.entry === voids)?.order
   // When a return is voided, count its exchange in `before`, even if that exchange was already canceled.
   // Canceling an exchange and then voiding its return thus restores the original prices exactly.

@@ -1,10 +1,12 @@
 /** Tells a retry from another change with the same reference, by what the recorded history entry has done. */
 
 import type { OrderChange, Plan } from '#node/shop/orders/changes/order-change.ts'
-import type { HistoryEntry, OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { describeTracking } from '#node/shop/orders/shipments/shipment-rules.ts'
+import type { EntryFields } from './entry.ts'
 import { listEvents } from './events.ts'
 import { replacesClosedCard, sumCards } from './gift-cards.ts'
+import { listEntries } from './history.ts'
 import { getOrderAtRevision, namesGoods, planTransition } from './state-machine.ts'
 
 /** The changes whose amount or units have a default, which only planning them reveals. */
@@ -19,7 +21,7 @@ const plannedChanges = new Set<OrderChange['to']>([
 ])
 
 /** Returns whether a plan moves the same money and units as a recorded one. */
-function isSamePlan(plan: Plan, recorded: Plan): boolean {
+function isSamePlan(plan: EntryFields, recorded: EntryFields): boolean {
   const fields = [
     'amount',
     'credit',
@@ -34,7 +36,7 @@ function isSamePlan(plan: Plan, recorded: Plan): boolean {
 }
 
 /** Returns whether a refund sends its money the same way as an entry: back, or to a new card. */
-function hasSameRoute({ isStoreCredit, keepsClosedShares }: OrderChange, entry: HistoryEntry): boolean {
+function hasSameRoute({ isStoreCredit, keepsClosedShares }: OrderChange, entry: EntryFields): boolean {
   if (keepsClosedShares && entry.giftCards?.some(replacesClosedCard)) return false
   const wasCredit = entry.giftCards?.some((share) => share.isStoreCredit && share.replaces === undefined)
   return wasCredit ? isStoreCredit === true : !isStoreCredit || sumCards(entry) === entry.amount
@@ -57,13 +59,13 @@ export function isRetryOf(
   index: number,
   isErased: boolean,
 ): boolean {
-  const entry = order.history[index]!
+  const entry: EntryFields = listEntries(order)[index]!
   if (change.restock !== entry.restock) return false
   if (change.to === 'refunded' && !hasSameRoute(change, entry)) return false
   if (!hasSameTracking(change, order, index, isErased)) return false
   if (change.to === 'voided') return change.entry === entry.voids
   // A provider's payment or refund follows other rules, so only its amount can be compared.
-  const isAtProvider = entry.by === 'system' || entry.status === 'refund-requested'
+  const isAtProvider = entry.by === 'system' || entry.kind === 'refund-requested'
   // A reference names a transaction, so a change that states only the same money has nothing more to book.
   const isOnlyMoney = change.to !== 'credited' && change.amount !== undefined
   if (!namesGoods(change) && (isAtProvider || isOnlyMoney || !plannedChanges.has(change.to)))
@@ -82,6 +84,6 @@ export function isRetryOfRequest(
   index: number,
   total = 0,
 ): boolean {
-  const entry = order.history[index]!
+  const entry: EntryFields = listEntries(order)[index]!
   return plan.restock === entry.restock && isSamePlan(plan, { ...entry, amount: total })
 }

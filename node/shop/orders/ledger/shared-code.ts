@@ -12,7 +12,7 @@ import type { OrderId } from '#util/ids.ts'
 import { getCurrent } from './current.ts'
 import { listEventsOf, listEvents, getCredit } from './events.ts'
 import { listExchanges, listRelated, type ReadOrder, findFirst } from './exchanges.ts'
-import { isSale } from './ledger.ts'
+import { isSale, findEnd } from './ledger.ts'
 import { getOrderAtRevision } from './state-machine.ts'
 
 /**
@@ -112,13 +112,12 @@ function listRefunds(order: OrderRecord) {
  * canceled or refunded, if its return was not voided (`hasReturn`).
  */
 function listLosses(one: OrderRecord, hasReturn: boolean) {
-  const { history, status } = one
   const refunds = listRefunds(one).map(({ index, at }) => {
     const before = getOrderAtRevision(one, index)
     return { one, at, before, after: getOrderAtRevision(one, index + 1) }
   })
-  if (isSale(status) || !hasReturn) return refunds
-  const end = history.findLast((_, index) => index === 0 || isSale(getOrderAtRevision(one, index).status))!
+  if (isSale(one.status) || !hasReturn) return refunds
+  const end = listEvents(one)[findEnd(one)?.index ?? 0]!
   return [...refunds, { one, at: end.at, before: one, after: null }]
 }
 

@@ -1,4 +1,4 @@
-/** The order state machine: the status that a history leads to, and the transitions that are allowed next. */
+/** The order state machine: the transitions that are allowed next, and an order with a new entry. */
 
 import { sum } from 'es-toolkit/math'
 import {
@@ -8,9 +8,11 @@ import {
   type Plan,
   type Rejection,
 } from '#node/shop/orders/changes/order-change.ts'
-import type { OrderItems, OrderRecord, OrderStatus, HistoryEntry } from '#node/shop/orders/order.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderItems, OrderStatus } from '#node/shop/orders/parts.ts'
 import { omitPersonalData } from '#node/shop/orders/personal-data.ts'
-import { listAwaitedReturns, planReturn, withAwaited } from '#node/shop/orders/shipments/returns.ts'
+import { awaitsPickup, isPickup } from '#node/shop/orders/shipments/fulfillment.ts'
+import { planReturn, withAwaited } from '#node/shop/orders/shipments/returns.ts'
 import { checkReturn, planShipment } from '#node/shop/orders/shipments/shipment-rules.ts'
 import { hasShipment, sumByLine } from '#node/shop/orders/shipments/shipments.ts'
 import {
@@ -27,9 +29,11 @@ import { omitUndefined } from '#util/id-schemas.ts'
 import { withValues, type Message } from '#util/message.ts'
 import { orderTotalMax } from '#util/money.ts'
 import { getEditedTotal, getQuote, getRemainder } from './credits.ts'
+import { withPlanned, extendHistory } from './decide.ts'
+import type { HistoryEntry } from './entry.ts'
 import { findLatest, listEventsOf } from './events.ts'
 import { sumCardPayments } from './gift-cards.ts'
-import { getRevision, withPlanned } from './history.ts'
+import { getRevision } from './history.ts'
 import { withHold } from './holds.ts'
 import {
   getCashLedger,
@@ -41,10 +45,9 @@ import {
   toPaymentState,
   listPayments,
   type Ledger,
-  type LedgerOrder,
 } from './ledger.ts'
 import { canReopen, isUndoneExchange } from './lifecycle.ts'
-import { countReturnable, isFullyCredited } from './units.ts'
+import { countReturnable, isFullyCredited, addUpUnits, countPlaces } from './places.ts'
 import { planEntryVoid, planMoneyVoid, sumChargedBack } from './voids.ts'
 
 /** The most changes per order, which stops an API client that is stuck in a loop. */
@@ -68,23 +71,29 @@ const historyLengthMax = 1_000_000
  */
 const paidMax = 2 * orderTotalMax
 
-/** Derives the status and the payment state from an order's history. */
-export function computeStatus(order: LedgerOrder): Pick<OrderRecord, 'status' | 'payment'> {
-  const ledger = getLedger(order)
-  return { status: ledger.status, ...omitUndefined({ payment: toPaymentState(ledger) }) }
-}
-
 /** Returns the order with another history, and the fields that derive from it. */
-function withHistory(order: OrderRecord, history: HistoryEntry[]): OrderRecord {
-  const { payment: _payment, awaitsReturn: _awaitsReturn, ...rest } = order
-  const changed: OrderRecord = { ...rest, ...computeStatus({ ...order, history }), history }
-  if (listAwaitedReturns(changed).length > 0) changed.awaitsReturn = true
-  return withHold(changed, 'credited', isFullyCredited(changed))
+function withHistory(order: OrderRecord, history: OrderRecord['history']): OrderRecord {
+  const { payment: _payment, awaitsReturn: _awaitsReturn, awaitsPickup: _awaitsPickup, ...rest } = order
+  const read = { ...order, history }
+  const ledger = getLedger(read)
+  const derived = omitUndefined({
+    status: ledger.status,
+    payment: toPaymentState(ledger),
+    awaitsReturn: countPlaces(read).awaited.some(Boolean) || undefined,
+    awaitsPickup: awaitsPickup(read) || undefined,
+  })
+  return withHold({ ...rest, ...derived, history }, 'credited', isFullyCredited(read))
 }
 
-/** Returns the order with one more history entry, and with the fields that derive from its history. */
-export function withEntry(order: OrderRecord, entry: HistoryEntry): OrderRecord {
-  return withHistory(order, [...order.history, entry])
+/**
+ * Returns the order with more history entries, and with the fields that derive from its history. This decides the
+ * entries' effects.
+ */
+export function withEntry(order: OrderRecord, ...entries: HistoryEntry[]): OrderRecord {
+  let { history } = order
+  for (const entry of entries)
+    history = extendHistory(history === order.history ? order : { ...order, history }, entry)
+  return withHistory(order, history)
 }
 
 /** Returns an order's lines and their prices. */
@@ -102,9 +111,11 @@ export function withItems(
 
 /** Returns the order as of its first `revision` history entries, without personal data. */
 export function getOrderAtRevision(order: OrderRecord, revision: number): OrderRecord {
-  const previous = order.history.slice(revision).find((entry) => entry.previous)?.previous
-  const items = previous === undefined ? order : withItems(order, previous)
-  return withHistory(omitPersonalData(items), order.history.slice(0, revision))
+  const edit = listEventsOf(order, 'edited', 'repriced').find(({ index }) => index >= revision)
+  const items = omitPersonalData(edit === undefined ? order : withItems(order, edit.previous))
+  // An order of the old shape needs its mark to tell a waiting pickup from one that nobody could collect.
+  const wasWaiting = isPickup(order) && addUpUnits(order, revision).atCounter.some(Boolean)
+  return withHistory({ ...items, awaitsPickup: wasWaiting || undefined }, order.history.slice(0, revision))
 }
 
 /**
@@ -306,17 +317,17 @@ function sumUnpaidChargebacks(order: OrderRecord): number {
 }
 
 /**
- * Plans the entry for a refund that a payment provider has already made. It is recorded in full, even if it
- * exceeds what was paid for the order.
+ * Returns the credit for a refund that a payment provider has already made, if it needs one. The refund is recorded
+ * in full, even if it exceeds what was paid for the order.
  */
-export function planReportedRefund(amount: number, order: OrderRecord): Plan {
+export function planReportedCredit(amount: number, order: OrderRecord): Credit | undefined {
   const { balance, writtenOff } = getExpectedLedger(order)
   // Compute the goodwill as if there were no unpaid chargebacks. The credit is then the same whether the shop
   // learns of a chargeback before or after this refund.
   const goodwill = computeGoodwill(amount, sumUnpaidChargebacks(order) - balance - writtenOff)
   const request = { quantities: [], shipping: null, amount: goodwill }
   const credit = computeCredit(getQuote(order), getRemainder(order), request)
-  return credit.total === 0 ? { amount } : { amount, credit }
+  return credit.total === 0 ? undefined : credit
 }
 
 /**
@@ -325,8 +336,7 @@ export function planReportedRefund(amount: number, order: OrderRecord): Plan {
  */
 function planChargeback({ amount }: OrderChange, order: OrderRecord): Plan | Rejection {
   const max = Math.max(0, getCashLedger(order).paid - sumCardPayments(order) - sumChargedBack(order))
-  if (max > 0 && (amount ?? max) <= max)
-    return { status: 'refunded', amount: amount ?? max, isChargeback: true }
+  if (max > 0 && (amount ?? max) <= max) return { amount: amount ?? max }
   return {
     problem: withValues('at most {max} minor units can be charged back: what was paid', { max }),
     path: 'amount',
@@ -358,7 +368,7 @@ function planReopening({ hasLeft }: OrderChange, order: OrderRecord): Plan | Rej
   // money is on the way back to the customer.
   if (!hasLeft && getLedger(order).refunding > 0)
     return { problem: 'a refund of the order is still in progress' }
-  const { status } = getLedger(withPlanned(order, { status: 'reopened' }))
+  const { status } = getLedger(withPlanned(order, { kind: 'reopened' }))
   return isOpenStatus(status)
     ? {}
     : { problem: 'the order can’t be reopened, because all of it was credited and refunded' }

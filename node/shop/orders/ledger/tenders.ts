@@ -6,7 +6,7 @@
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { PaymentMethod } from '#node/shop/orders/payment-methods.ts'
 import { listEventsOf, type EventOf } from './events.ts'
-import { isSale, isUnpaid, replay } from './ledger.ts'
+import { isSale, isUnpaid, listSteps } from './ledger.ts'
 import { listTransfers } from './references.ts'
 
 /** A means by which an order was paid, or is to be paid. `provider` names the gateway that took the money. */
@@ -48,7 +48,7 @@ export function listTenders(order: OrderRecord, chosen = order.paymentMethod): T
   const tenders = listPaidTenders(order, chosen)
   if (order.pendingCards !== undefined) tenders.push({ method: 'gift-card' })
   const hasMoney = tenders.some(({ method }) => method !== 'gift-card')
-  const wasCovered = replay(order).some(
+  const wasCovered = listSteps(order).some(
     ({ status, paid, balance }) => isSale(status) && paid > 0 && balance <= 0,
   )
   const isAwaited = isUnpaid(order) || !(hasMoney || wasCovered)

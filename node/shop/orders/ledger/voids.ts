@@ -7,15 +7,15 @@ import { sumBy } from 'es-toolkit/math'
 import type { OrderChange, Plan, Rejection } from '#node/shop/orders/changes/order-change.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { countUnshipped } from '#node/shop/orders/shipments/fulfillment.ts'
-import { countOvershipped } from '#node/shop/orders/shipments/shipments.ts'
 import type { Credit } from '#node/shop/quotes/credits.ts'
 import { sumGross } from '#node/shop/quotes/totals.ts'
-import { getCredit, listEvents, getAmount, type EventOf, type HistoryEvent } from './events.ts'
-import { withPlanned } from './history.ts'
+import { withPlanned } from './decide.ts'
+import { getCredit, listEvents, getAmount, type EventOf, type HistoryEvent, listEventsOf } from './events.ts'
+import { listEntries } from './history.ts'
 import { getCashLedger, getExpectedLedger, getLedger, isSale } from './ledger.ts'
 import { canReopen } from './lifecycle.ts'
+import { countPlaces } from './places.ts'
 import { findVoidable } from './references.ts'
-import { countFulfillable } from './units.ts'
 
 /**
  * Returns whether a credit was reduced, because earlier credits had already covered part of its value.
@@ -44,8 +44,9 @@ function dependsOn(event: HistoryEvent, { lines, shipping }: Credit): boolean {
 export function planEntryVoid(index: number, order: OrderRecord): Plan | Rejection {
   const [event, ...later] = listEvents(order).slice(index)
   const { writtenOff, refunding } = getLedger(order)
-  if (event?.isVoided === false && ('returned' in event || (event.kind === 'written-off' && writtenOff > 0)))
-    return { voids: index }
+  if (event?.isVoided === false && 'returned' in event) return { kind: 'return-awaited', voids: index }
+  if (event?.isVoided === false && event.kind === 'written-off' && writtenOff > 0)
+    return { kind: 'write-off-voided', voids: index }
   const credit = event && getCredit(event)
   if (credit === undefined || event!.kind === 'edited')
     return { problem: 'this history entry has no credit or write-off that can be voided' }
@@ -59,19 +60,15 @@ export function planEntryVoid(index: number, order: OrderRecord): Plan | Rejecti
       : isShortened(getCredit(one)) || dependsOn(one, credit),
   )
   const needed = { problem: 'this credit can’t be voided, because a later change of the order depends on it' }
-  // Return before the replays below, because an order's page asks about each of its credits.
   if (isNeeded) return needed
-  const before = countFulfillable(order)
-  const after = countFulfillable(withPlanned(order, { status: 'voided', voids: index }))
-  const isUnshipping = order.lines.some(
-    (one, line) => one.requiresShipping !== false && after[line]! > before[line]!,
-  )
-  const plan: Plan = { voids: index, ...(isUnshipping && { isUnshipping }) }
-  const planned = withPlanned(order, { status: 'voided', ...plan })
-  const voided = { ...planned, status: getLedger(planned).status }
-  if (!isSale(voided.status)) return needed
+  const kind = event!.kind === 'exchanged' ? 'return-voided' : 'credit-voided'
+  const { removed = [] } = listEntries(order)[index]!.effects?.units ?? {}
+  const isUnshipping = order.lines.some((one, line) => one.requiresShipping !== false && removed[line])
+  const plan = { kind, voids: index, ...(isUnshipping && { isUnshipping }) } as const
+  const voided = withPlanned(order, plan)
+  if (!isSale(getLedger(voided).status)) return needed
   const earlier = countUnshipped(order)
-  const overshipped = countOvershipped(order)
+  const { overshipped } = countPlaces(order)
   const shipsTwice = countUnshipped(voided).some(
     (units, line) => units > earlier[line]! && overshipped[line]! > 0,
   )
@@ -93,11 +90,11 @@ function isCreditNeeded(order: OrderRecord, amount: number): boolean {
  * Returns what banks have taken back of an order's payments, in minor units.
  * @param references If given, only the chargebacks with one of these references count.
  */
-export function sumChargedBack({ history }: OrderRecord, references?: readonly unknown[]): number {
-  const chargebacks = history.filter(
-    ({ isChargeback, reference }) => isChargeback && (references?.includes(reference) ?? true),
+export function sumChargedBack(order: OrderRecord, references?: readonly unknown[]): number {
+  const chargebacks = listEventsOf(order, 'charged-back', 'chargeback-reversed', 'chargeback-voided').filter(
+    ({ reference }) => references?.includes(reference) ?? true,
   )
-  return sumBy(chargebacks, ({ status, amount = 0 }) => (status === 'refunded' ? amount : -amount))
+  return sumBy(chargebacks, ({ kind, amount }) => (kind === 'charged-back' ? amount : -amount))
 }
 
 function planRefundVoid(
@@ -106,9 +103,9 @@ function planRefundVoid(
   keepsCredit: boolean,
 ): Plan | Rejection {
   const { index, amount } = event
-  if (event.kind === 'charged-back') return { status: 'refund-failed', amount, isChargeback: true }
+  if (event.kind === 'charged-back') return { kind: 'chargeback-voided', amount, reverses: index }
   const { giftCards } = event
-  const plan = { status: 'refund-failed', amount, ...(giftCards && { giftCards }) } as const
+  const plan = { kind: 'refund-voided', amount, reverses: index, ...(giftCards && { giftCards }) } as const
   // Void the credit of the refund's latest record. A payment provider's report of the same amount is another
   // record of the refund. The first record keeps its credit, because only that credit names the returned
   // items.
@@ -117,7 +114,7 @@ function planRefundVoid(
   )
   if (keepsCredit || latest < index || isCreditNeeded(order, amount)) return plan
   const undone = planEntryVoid(latest, order)
-  return 'problem' in undone ? { ...undone, path: 'keepsCredit' } : { ...plan, ...undone }
+  return 'problem' in undone ? { ...undone, path: 'keepsCredit' } : { ...undone, ...plan }
 }
 
 /** Plans the void of a payment, a refund or a chargeback. Voiding a refund also voids its credit. */
@@ -130,6 +127,6 @@ export function planMoneyVoid(change: OrderChange, order: OrderRecord): Plan | R
   const { paid, refunded } = getCashLedger(order, getExpectedLedger(order))
   const isKept = amount === 0 ? getLedger(order).zeroPayments > 0 : amount <= paid - refunded
   return isKept
-    ? { amount }
+    ? { amount, reverses: event.index }
     : { problem: 'this payment was refunded; void the refund, or record a chargeback' }
 }

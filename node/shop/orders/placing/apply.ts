@@ -67,14 +67,11 @@ export function findPlaceResult(tables: OrderRows, id: OrderId): PlaceResult | n
 
 function toRefusedOrder(tables: OrderRows, intent: OrderIntent, refusal: Refusal, atMs: number): OrderRecord {
   const base = baseRecord(tables, intent)
-  return {
-    ...base,
-    number: null,
-    status: 'refused',
-    total: getShownTotal(intent),
-    ...refusal,
-    history: [{ status: 'pending', at: base.createdAt, by: 'user' }, bySystem('refused', atMs)],
-  }
+  return withEntry(
+    { ...base, number: null, status: 'refused', total: getShownTotal(intent), ...refusal, history: [] },
+    { kind: 'pending', at: base.createdAt, by: 'user' },
+    bySystem('refused', atMs),
+  )
 }
 
 /**
@@ -147,14 +144,14 @@ export function applyOrderPlace(
   const rest = getRest(intent, priced.total)
   const base = baseRecord(tables, intent)
   const conversion = tables.currency.resolve(intent.currency)
-  const pending = { status: 'pending', at: base.createdAt, by: 'user' } as const
+  const pending = { kind: 'pending', at: base.createdAt, by: 'user' } as const
   const { client, paymentMethod } = intent.terms
   const isOnDelivery = paymentMethod === 'on-delivery'
   const unpaidItems = isOnDelivery || client !== undefined ? listUnpaidItems(tables, intent, discount) : []
   // Anybody can reserve limited stock or a limited discount code for free by choosing payment on delivery. So
   // such an order expires unless staff confirm or ship it in time.
   const needsConfirmation = isOnDelivery && rest > 0 && unpaidItems.length > 0
-  const placed = withCustomerTexts(tables, {
+  const created = withCustomerTexts(tables, {
     ...base,
     ...planFulfillment(tables, listQuotedLines(tables, base.lines, amounts.quote), today),
     number: tables.orders.nextNumber(),
@@ -165,8 +162,9 @@ export function applyOrderPlace(
     ...pickPaymentMethod(intent, priced.total),
     ...startDeadline(tables, intent, rest, atMs),
     ...(needsConfirmation && startConfirmation(tables, intent, atMs)),
-    history: [pending, bySystem('placed', atMs)],
+    history: [],
   })
+  const placed = withEntry(created, pending, bySystem('placed', atMs))
   // Hold a tax-free order that has a VAT ID, until staff have checked the buyer. VAT IDs are public, so
   // anybody can type the valid VAT ID of another company, and the shop would then owe the tax.
   const isUnverified = amounts.quote?.isBuyerExempt === true && intent.contact?.vatId !== undefined

@@ -4,9 +4,9 @@ import type { OrderIntent } from '#crdt/types.ts'
 import type { ApplyOutcome, Effect } from '#node/core/log/outcome.ts'
 import { effect, succeeded } from '#node/core/module.ts'
 import { findLatest } from '#node/shop/orders/ledger/events.ts'
-import { getPublishedName, getRevision } from '#node/shop/orders/ledger/history.ts'
+import { getRevision } from '#node/shop/orders/ledger/history.ts'
 import { putInReview } from '#node/shop/orders/ledger/holds.ts'
-import { findImpliedStatus } from '#node/shop/orders/ledger/ledger.ts'
+import { getPublishedName, findImpliedStatus } from '#node/shop/orders/ledger/published.ts'
 import { hasOffer } from '#node/shop/orders/offered-texts.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
@@ -56,10 +56,10 @@ export function insert(
     (orders.review.hasIntent(created.id) || (cards !== undefined && orders.giftCards!.isInReview(cards)))
   const order = isRestored ? putInReview(created, 0) : created
   if (isRestored) deadlines.suspend(order.id)
-  orders.insert(order, index, tags)
+  const stored = orders.insert(order, index, tags)
   if (order.conversion !== undefined) currency.markUsed(order.currency, index)
   return succeeded(
-    { ...omitPersonalData(order), tags },
+    { ...omitPersonalData(stored), tags },
     cards ? reportChange(order, 'placed') : reportChange(order),
   )
 }

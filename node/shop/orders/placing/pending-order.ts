@@ -30,7 +30,7 @@ export function pendingOrder(
     const [share] = tables.orders.giftCards?.checkPayment([{ hash, amount }], intent.currency) ?? []
     return { amount, ...omitUndefined({ last4: share?.last4 }) }
   })
-  return {
+  return tables.orders.toStored({
     id: intent.id,
     number: null,
     user: intent.user,
@@ -43,7 +43,7 @@ export function pendingOrder(
     ...pickPaymentMethod(intent, total),
     catalogVersion: intent.catalogVersion,
     createdAt,
-    history: [{ status: 'pending', at: createdAt, by: 'user' }],
+    history: [{ kind: 'pending', at: createdAt, by: 'user' }],
     ...pickPersonalData(intent),
-  }
+  })
 }

@@ -5,23 +5,12 @@
  * have recorded the $50 by then. All amounts are in minor units.
  */
 
-import { sum, sumBy } from 'es-toolkit/math'
+import { sum } from 'es-toolkit/math'
 import { findLatest, listEvents, type Transfer } from '#node/shop/orders/ledger/events.ts'
-import { getAmountDue, replay } from '#node/shop/orders/ledger/ledger.ts'
+import { getAmountDue, listSteps } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { listUnshippedLines } from './fulfillment.ts'
 import { isShipment, listAllShipments, isShipmentUndo } from './shipments.ts'
-
-/**
- * Returns the sum of the credits that counted at the history entry `index`, and were voided later. The ledger
- * leaves voided credits out of every balance, but a parcel's label had them deducted.
- */
-function sumVoidedLater(order: OrderRecord, index: number): number {
-  return sumBy(listEvents(order).slice(index + 1), (event) => {
-    const voided = 'voids' in event && event.voids
-    return voided && voided.index < index && 'credit' in voided ? voided.credit!.total : 0
-  })
-}
 
 /**
  * Returns, for each shipment of an order, the cash that the shipment collects and that staff have not
@@ -37,8 +26,7 @@ function listOutstanding(order: OrderRecord): number[] {
   /** Returns what the parcels would still collect without a payment that has these `parts`. */
   const omitPayment = (parts: readonly number[] = []): number[] =>
     outstanding.map((cash, parcel) => cash + (shipments[parcel]!.isCancelled ? 0 : (parts[parcel] ?? 0)))
-  for (const { index, ...step } of replay(order)) {
-    const balance = step.balance - sumVoidedLater(order, index)
+  for (const { index, balance } of listSteps(order)) {
     const event = listEvents(order)[index]!
     if (isShipment(event)) outstanding.push(index > methodIndex ? Math.max(0, balance - sum(outstanding)) : 0)
     if (isShipmentUndo(event) && shipments[event.shipment - 1]!.isCancelled)

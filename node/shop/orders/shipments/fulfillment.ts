@@ -1,16 +1,17 @@
 /** Determines which units of an order go into a parcel, and which are on backorder. */
 
 import { findRelease } from '#node/shop/catalog/release-date.ts'
+import type { LedgerOrder } from '#node/shop/orders/ledger/history.ts'
 import { hasHold } from '#node/shop/orders/ledger/holds.ts'
-import { isOpenStatus, isUnpaid, isSale } from '#node/shop/orders/ledger/ledger.ts'
-import { countFulfillable, listShippedLines, countReturnable } from '#node/shop/orders/ledger/units.ts'
+import { isOpenStatus, isUnpaid, isSale, getLedger } from '#node/shop/orders/ledger/ledger.ts'
+import { listShippedLines, countPlaces } from '#node/shop/orders/ledger/places.ts'
 import type { OrderRecord, OrderLine } from '#node/shop/orders/order.ts'
 import type { QuoteRows } from '#node/shop/quotes/pricing-table.ts'
 import type { StockRows } from '#node/shop/stock/stock-table.ts'
 import { countBackordered } from '#node/shop/stock/stock.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import type { VariantId } from '#util/ids.ts'
-import { countShipped, hasShipment, listShipments, sumByLine, type LineUnits } from './shipments.ts'
+import { hasShipment, listShipments, type LineUnits } from './shipments.ts'
 
 /** The tables that say how and when a variant is delivered. */
 type OfferRows = QuoteRows & StockRows
@@ -70,10 +71,7 @@ function isPhysical(line: OrderLine): boolean {
 
 /** Returns how many units of each line have yet to go into a shipment. */
 export function countUnshipped(order: OrderRecord): number[] {
-  const shipped = countShipped(order)
-  return countFulfillable(order).map((units, line) =>
-    isOpenStatus(order.status) && isPhysical(order.lines[line]!) ? units - shipped[line]! : 0,
-  )
+  return countPlaces(order).toShip.map((units, line) => (isPhysical(order.lines[line]!) ? units : 0))
 }
 
 /** Returns the order's lines that `units` refer to, each with the quantity from `units`. */
@@ -144,30 +142,23 @@ export function isPickup({ quote }: OrderRecord): boolean {
 }
 
 /** Returns whether goods are ready for pickup that were neither collected nor credited. */
-export function awaitsPickup(order: OrderRecord): boolean {
-  if (!isPickup(order) || !isSale(order.status)) return false
-  const kept = countReturnable(order)
-  return listShipments(order).some(
-    ({ collectedAt, lines }) => !collectedAt && lines.some(({ line }) => kept[line]),
-  )
+export function awaitsPickup(order: LedgerOrder): boolean {
+  return countPlaces(order).atCounter.some(Boolean) && isSale(getLedger(order).status)
 }
 
 /** Returns whether the customer has collected goods, and no others are ready for pickup. */
 export function isCollected(order: OrderRecord): boolean {
-  return (
-    isPickup(order) && !awaitsPickup(order) && listShipments(order).some(({ collectedAt }) => collectedAt)
-  )
+  if (!isPickup(order) || awaitsPickup(order)) return false
+  return hasCollectedUnits(order) || listShipments(order).some(({ collectedAt }) => collectedAt)
 }
 
-/** Returns how many units of each line the customer has collected. A return does not lower it. */
-export function countCollected(order: OrderRecord): number[] {
-  const collected = listShipments(order).flatMap(({ collectedAt, lines }) => (collectedAt ? lines : []))
-  return sumByLine(order, collected)
+function hasCollectedUnits(order: OrderRecord): boolean {
+  return countPlaces(order).withCustomer.some((units, line) => units > 0 && isPhysical(order.lines[line]!))
 }
 
 /** Returns whether the customer has collected goods, and others are ready for pickup. */
 export function isPartlyCollected(order: OrderRecord): boolean {
-  return awaitsPickup(order) && countCollected(order).some((units) => units > 0)
+  return awaitsPickup(order) && hasCollectedUnits(order)
 }
 
 /** Returns whether an order has a parcel that goes to its address. */

@@ -5,8 +5,8 @@
 
 import { listEventsOf } from '#node/shop/orders/ledger/events.ts'
 import { listExchanges } from '#node/shop/orders/ledger/exchanges.ts'
+import { countOutcomes } from '#node/shop/orders/ledger/places.ts'
 import { getOrderAtRevision, getOrdered } from '#node/shop/orders/ledger/state-machine.ts'
-import { countOutcomes } from '#node/shop/orders/ledger/units.ts'
 import type { OrderRecord, OrderLine } from '#node/shop/orders/order.ts'
 import type { VariantId } from '#util/ids.ts'
 import { countUnshipped, listUnshippedLines } from './fulfillment.ts'

@@ -9,10 +9,10 @@ import {
   type Plan,
   type Rejection,
 } from '#node/shop/orders/changes/order-change.ts'
+import { withCredit } from '#node/shop/orders/ledger/current.ts'
 import { listEventsOf, listEvents } from '#node/shop/orders/ledger/events.ts'
-import { withPlanned } from '#node/shop/orders/ledger/history.ts'
-import type { LedgerOrder } from '#node/shop/orders/ledger/ledger.ts'
-import { countReturnable } from '#node/shop/orders/ledger/units.ts'
+import type { LedgerOrder } from '#node/shop/orders/ledger/history.ts'
+import { countReturnable } from '#node/shop/orders/ledger/places.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { sumByLine, toLineUnits } from './shipments.ts'
 
@@ -41,7 +41,7 @@ export function listAwaitedReturns(order: LedgerOrder) {
  * have left in a shipment.
  */
 export function withAwaited(order: OrderRecord, plan: Plan): Plan {
-  const kept = countReturnable(withPlanned(order, { ...plan, status: 'credited' }))
+  const kept = countReturnable(withCredit(order, plan.credit, plan.isReturn))
   const awaited = toLineUnits(countReturnable(order).map((units, line) => units - kept[line]!))
   return awaited.length === 0 ? plan : { ...plan, awaited }
 }

@@ -15,12 +15,11 @@ import { findErasure } from '#node/shop/orders/erased-customer.ts'
 import { getLatest } from '#node/shop/orders/ledger/events.ts'
 import { hasHold, isInReview, describeHolds } from '#node/shop/orders/ledger/holds.ts'
 import { isOpenStatus, isSale } from '#node/shop/orders/ledger/ledger.ts'
-import { countReturnable } from '#node/shop/orders/ledger/units.ts'
+import { countReturnable, countPlaces } from '#node/shop/orders/ledger/places.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { withValues } from '#util/message.ts'
-import { countUnshipped, hasParcel, isFullyShipped } from './fulfillment.ts'
+import { countUnshipped, hasParcel, isFullyShipped, isPickup } from './fulfillment.ts'
 import {
-  countOvershipped,
   countShipped,
   listAllShipments,
   listShipments,
@@ -55,7 +54,7 @@ export function countShippedByDefault(order: OrderRecord, hasLeft: boolean): num
   const unshipped = countUnshipped(order)
   if (!hasLeft || unshipped.some((units) => units > 0)) return unshipped
   const shipped = countShipped(order)
-  const overshipped = countOvershipped(order)
+  const { overshipped } = countPlaces(order)
   return order.lines.map(({ quantity, requiresShipping }, line) =>
     requiresShipping === false ? 0 : Math.max(0, quantity - shipped[line]! - overshipped[line]!),
   )
@@ -102,18 +101,28 @@ function planNew(change: OrderChange, order: OrderRecord): Plan | Rejection {
     return !named &&
       isOpenStatus(order.status) &&
       !(isFullyShipped(order) && Object.keys(shipment).length > 0)
-      ? {}
+      ? { kind: 'completed' }
       : { problem: 'a shipment needs at least one unit', path: 'lines' }
   const isLast = units.every((count, line) => count >= unshipped[line]!)
-  const status = lines.length === 0 ? 'overshipped' : isLast ? 'shipped' : 'partially-shipped'
-  return { status, lines, ...(overshipped.length > 0 && { overshipped }) }
+  const name = isPickup(order) ? 'ready' : 'shipped'
+  const kind = lines.length === 0 ? 'overshipped' : isLast ? name : (`partially-${name}` as const)
+  return {
+    kind,
+    shipment: listAllShipments(order).length + 1,
+    lines,
+    ...(overshipped.length > 0 && { overshipped }),
+  }
 }
 
 function planCancellation(change: OrderChange, order: OrderRecord): Plan | Rejection {
   const shipment = findLive(order, change.shipmentNumber)
   if ('problem' in shipment) return shipment
   if (shipment.lines.length === 0 || change.onlyOvershipped)
-    return { shipment: shipment.number, overshipped: [...(shipment.overshipped ?? [])] }
+    return {
+      kind: 'overshipment-restocked',
+      shipment: shipment.number,
+      overshipped: [...(shipment.overshipped ?? [])],
+    }
   if (!isSale(order.status))
     return {
       problem: describeImpossibleChange(order.status, 'shipment-cancelled'),
@@ -153,7 +162,7 @@ export function planShipment(change: OrderChange, order: OrderRecord): Plan | Re
   const number = findCorrected(change, order)
   if (number === undefined) return planNew(change, order)
   const shipment = findLive(order, number)
-  return 'problem' in shipment ? shipment : { status: 'changed', shipment: number }
+  return 'problem' in shipment ? shipment : { kind: 'tracking-changed', shipment: number }
 }
 
 /** Returns a text that is equal for equal tracking. */

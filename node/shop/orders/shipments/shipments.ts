@@ -1,10 +1,11 @@
 /** Derives an order's shipments from its history. */
 
+import type { HistoryEntry } from '#node/shop/orders/ledger/entry.ts'
 import { findLatest, listEvents, type HistoryEvent } from '#node/shop/orders/ledger/events.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { Tracking } from './tracking.ts'
 
-type Order = Pick<OrderRecord, 'lines' | 'history' | 'tracking'>
+type Order = Pick<OrderRecord, 'lines' | 'history' | 'quote' | 'tracking'>
 /** Units of the order's line with the index `line`. */
 export type LineUnits = { readonly line: number; readonly quantity: number }
 
@@ -41,7 +42,7 @@ export function isShipmentUndo(event: HistoryEvent) {
  * Returns whether an event leaves the order with units to ship again, by canceling a shipment or
  * voiding a credit.
  */
-export function isUnshipping(event: HistoryEvent): boolean {
+export function isUnshipping(event: HistoryEvent | HistoryEntry): boolean {
   return event.kind === 'shipment-cancelled' || 'isUnshipping' in event
 }
 
@@ -103,17 +104,6 @@ export function countShipped(order: Order, revision?: number): number[] {
   return sumByLine(order, ...listShipments(order, revision).map((shipment) => shipment.lines))
 }
 
-/**
- * Returns how many units of each line were overshipped: sent although they were credited or had shipped
- * already.
- */
-export function countOvershipped(order: Order): number[] {
-  return sumByLine(
-    order,
-    listShipments(order).flatMap(({ overshipped = [] }) => overshipped),
-  )
-}
-
 /** Returns all units in a shipment, with those that were overshipped. */
 export function listContents({ lines, overshipped = [] }: Shipment): LineUnits[] {
   return [...lines, ...overshipped]
@@ -121,7 +111,7 @@ export function listContents({ lines, overshipped = [] }: Shipment): LineUnits[]
 
 /** Returns when the last of an order's goods were shipped, or null if some have not shipped yet. */
 export function findShippedAt(order: Order): string | null {
-  const last = findLatest(order, 'shipped', 'completed')
+  const last = findLatest(order, 'shipped', 'ready', 'completed')
   if (last === undefined || listEvents(order).slice(last.index).some(isUnshipping)) return null
   return (listShipments(order).at(-1) ?? last).at
 }

@@ -4,6 +4,7 @@ import { describe, expect, test } from 'vitest'
 import { allocate } from '#features/gift-cards/node/gift-card.ts'
 import { getAmountToPay, isResumable } from '#node/shop/orders/ledger/due.ts'
 import { isExpired, isPaidOrShipped } from '#node/shop/orders/ledger/lifecycle.ts'
+import { publishHistory } from '#node/shop/orders/ledger/published.ts'
 import { zloty } from '#test/fixtures/currencies.ts'
 import { intent } from '#test/fixtures/stores.ts'
 import { hourMs } from '#util/durations.ts'
@@ -208,9 +209,8 @@ describe('a refund', () => {
       replaces: closed,
     })
     expect(
-      shop
-        .get(id)
-        .history.flatMap(({ giftCards }) => giftCards ?? [])
+      publishHistory(shop.get(id))
+        .flatMap(({ giftCards }) => giftCards ?? [])
         .slice(2),
     ).toEqual([toCredit(600), toCredit(400), expect.objectContaining({ id: open, amount: 1_690 })])
   })

@@ -1,6 +1,7 @@
 /** Orders that buy cards. */
 
 import { describe, expect, test } from 'vitest'
+import { publishHistory } from '#node/shop/orders/ledger/published.ts'
 import { toHourSums } from '#node/shop/orders/reads/order-hours.ts'
 import { getReason } from '#node/shop/quotes/exemption.ts'
 import { zloty } from '#test/fixtures/currencies.ts'
@@ -257,7 +258,9 @@ describe('a payment that is in doubt', () => {
     shop.change(purchase, 'charged-back', { to: 'paid', amount: 1_000 })
     shop.change(parked, 'cancelled')
     expect([shop.listCards(parked), shop.balance(parked)]).toEqual([[], -1_000])
-    expect(shop.get(parked).history.at(-1)!.giftCards).toMatchObject([{ amount: 4_000, paysDebt: true }])
+    expect(publishHistory(shop.get(parked)).at(-1)!.giftCards).toMatchObject([
+      { amount: 4_000, paysDebt: true },
+    ])
     expect(shop.spend({ book: 1 }, [card, 100]).reason).toBe('gift-card-changed')
     shop.attend()
     expect(shop.balance(purchase)).toBe(0)

@@ -2,6 +2,7 @@
 
 import { describe, expect, test } from 'vitest'
 import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
+import { publishHistory } from '#node/shop/orders/ledger/published.ts'
 import { countUnshipped } from '#node/shop/orders/shipments/fulfillment.ts'
 import { exportingSettings } from '#test/fixtures/invoices.ts'
 import { LedgerShop, toLines } from '#test/fixtures/ledger-shop.ts'
@@ -45,7 +46,7 @@ describe('editing an order', () => {
     const reduction: OrderChange = { to: 'refunded', lines: [{ line: 0, quantity: 0, amount: 3_000 }] }
     const reduced = shop.change(shop.create({ book: 1 }), 'paid', reduction)
     for (const units of [10, 10, 1]) shop.edit(coded, { vase: units })
-    expect(shop.get(coded).history.filter(({ status }) => status === 'edited')).toHaveLength(2)
+    expect(publishHistory(shop.get(coded)).filter(({ status }) => status === 'edited')).toHaveLength(2)
     for (const units of [2, 1]) shop.edit(reduced, { book: units })
     expect(shop.balance(coded)).toBe(0)
     expect(shop.balance(reduced)).toBe(0)

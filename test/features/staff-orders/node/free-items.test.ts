@@ -2,6 +2,7 @@
 
 import { expect, test } from 'vitest'
 import { getLedger } from '#node/shop/orders/ledger/ledger.ts'
+import { publishHistory } from '#node/shop/orders/ledger/published.ts'
 import { listUnshippedLines } from '#node/shop/orders/shipments/fulfillment.ts'
 import { LedgerShop, prices } from '#test/fixtures/ledger-shop.ts'
 import type { OrderId } from '#util/ids.ts'
@@ -37,6 +38,6 @@ test('an order that an exchange has ended below feature level 4 stays ended, bec
   const id = sellFreeMug(shop, 'a code')
   shop.exchange(id, { M: 1 })
   const order = shop.get(id)
-  const history = order.history.map((entry) => ({ ...entry, keepsLines: undefined }))
+  const history = publishHistory(order).map((entry) => ({ ...entry, keepsLines: undefined }))
   expect(getLedger({ ...order, history }).status).toBe('refunded')
 })

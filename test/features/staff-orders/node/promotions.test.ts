@@ -6,6 +6,7 @@ import { listDroppedGifts } from '#http/shop/orders/admin/refund-draft.ts'
 import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { listExchanges } from '#node/shop/orders/ledger/exchanges.ts'
+import { publishHistory } from '#node/shop/orders/ledger/published.ts'
 import { listUnshippedLines } from '#node/shop/orders/shipments/fulfillment.ts'
 import { listAwaitedReturns } from '#node/shop/orders/shipments/returns.ts'
 import { listCurrentPromotions } from '#node/shop/quotes/quote.ts'
@@ -249,7 +250,7 @@ describe('a gift', () => {
     const lines = [{ line: 0, quantity: 1 }]
     shop.change(id, { to: 'shipped', lines }, { to: 'credited', lines, isReturn: true, awaitsReturn: true })
     expect([listUnshippedLines(shop.get(id)), shop.stock('mug')]).toEqual([[], 10])
-    expect(shop.get(id).history.findLast(({ awaited }) => awaited)!.awaited).toEqual(lines)
+    expect(publishHistory(shop.get(id)).findLast(({ awaited }) => awaited)!.awaited).toEqual(lines)
   })
 
   test('that has not shipped is restocked even if the returned paid unit is not', () => {

@@ -1,6 +1,7 @@
 /** The cart, the checkout and the order pages of a shop with rates, codes and stock, without JavaScript. */
 
 import { describe, expect, test, vi } from 'vitest'
+import { withEntry } from '#node/shop/orders/ledger/state-machine.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { configure, putCode, setStock, shippingRate } from '#test/fixtures/checkout.ts'
 import { asAdmin, fetchFrom, stockedShop } from '#test/fixtures/shop.ts'
@@ -212,9 +213,8 @@ test('the order page explains why an order was refused after the checkout had re
   await send({ ...ada, step: 'update' })
   await send()
   const order = orders()[0] as OrderRecord
-  const history = [...order.history, { status: 'cancelled', by: 'system', at: order.createdAt } as const]
   vi.spyOn(app.node.orders, 'get').mockResolvedValue({
-    order: { ...order, status: 'cancelled', history },
+    order: withEntry(order, { kind: 'expired', by: 'system', at: order.createdAt }),
     stale: false,
   })
   await shopper.open(`/orders/${order.id}`)

@@ -2,6 +2,7 @@
 
 import { expect, test, vi } from 'vitest'
 import { toPublicOrder } from '#http/shop/orders/public-order.ts'
+import { listEntries } from '#node/shop/orders/ledger/history.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { buyer, buyerContact, buyLamps, configure } from '#test/fixtures/invoices.ts'
 import { withGateway } from '#test/fixtures/paypal/connection.ts'
@@ -58,7 +59,9 @@ function addSecrets(order: OrderRecord): OrderRecord {
     lineMetadata: [{ Engraving: 'secret-engraving' }],
     holds: ['disputed'],
     tracking: { 1: tracking },
-    history: order.history.map((entry) => ({ ...entry, ...later, ...byStaff, previous: items })),
+    history: [...listEntries(order), { kind: 'edited', at: order.createdAt, previous: items } as const].map(
+      (entry) => ({ ...entry, ...later, ...byStaff }),
+    ),
   }
 }
 

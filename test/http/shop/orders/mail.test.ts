@@ -1,6 +1,7 @@
 import sharp from 'sharp'
 import { expect, test } from 'vitest'
 import type { ShopEvent } from '#node/api.ts'
+import { withEntry } from '#node/shop/orders/ledger/state-machine.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { featureParts } from '#server/features.ts'
 import { configure, putCode } from '#test/fixtures/checkout.ts'
@@ -115,8 +116,11 @@ test('the cancellation e-mail gives the reason, and the e-mail about a later pay
   expect(paid?.text).not.toContain('ships')
 
   const open = await order(app)
-  const history = [...open.history, { status: 'cancelled', at: open.createdAt, by: 'system' } as const]
-  const expired = await composeFor(app, 'order.cancelled', { ...open, status: 'cancelled', history })
+  const expired = await composeFor(
+    app,
+    'order.cancelled',
+    withEntry(open, { kind: 'expired', at: open.createdAt, by: 'system' }),
+  )
   expectTexts(expired?.text, 'didn’t receive your payment in time')
 })
 
@@ -187,15 +191,13 @@ test('an e-mail does not mistake a refund for an expiry, or an unrelated change 
   const app = await mailingShop()
   const placed = await order(app)
   const entry = { at: placed.createdAt, by: 'system', amount: placed.total } as const
-  const paid = [...placed.history, { ...entry, status: 'paid' } as const]
-  const refunded = { ...placed, history: [...paid, { ...entry, status: 'refunded' } as const] }
+  const paid = withEntry(placed, { ...entry, kind: 'paid' })
+  const refunded = withEntry(paid, { ...entry, kind: 'refunded' })
   expect((await composeFor(app, 'order.cancelled', refunded))?.text).toContain('We’ve canceled your order')
-  const history = [
-    ...paid,
-    { status: 'shipped' as const, at: entry.at, by: 'admin' as const, lines: [{ line: 0, quantity: 2 }] },
-  ]
+  const lines = [{ line: 0, quantity: 2 }]
+  const shipped = withEntry(paid, { kind: 'shipped', at: entry.at, by: 'admin', shipment: 1, lines })
   expect(
-    await composeFor(app, 'order.changed', { ...placed, history, tracking: { 1: { tracking: '1Z9' } } }),
+    await composeFor(app, 'order.changed', { ...shipped, tracking: { 1: { tracking: '1Z9' } } }),
   ).toBeNull()
 })
 
@@ -203,8 +205,9 @@ test('the customer gets an e-mail about a failed refund, unless staff withdrew i
   const app = await mailingShop()
   const placed = await order(app)
   const compose = (by: 'system' | 'admin') => {
-    const entry = { status: 'refund-failed', at: placed.createdAt, by, amount: 500 } as const
-    return composeFor(app, 'order.refund-failed', { ...placed, history: [...placed.history, entry] })
+    const kind = by === 'system' ? 'refund-failed' : 'refund-withdrawn'
+    const entry = { kind, at: placed.createdAt, by, amount: 500, request: null } as const
+    return composeFor(app, 'order.refund-failed', withEntry(placed, entry))
   }
   const { mailedEvents } = featureParts
   expect(mailedEvents.customer).toContain('order.refund-failed')
@@ -218,8 +221,8 @@ test('the customer gets an e-mail about a failed refund, unless staff withdrew i
 test('a gateway’s refund that may duplicate one recorded by staff sends no second e-mail', async () => {
   const app = await mailingShop()
   const placed = await order(app)
-  const entry = { status: 'refunded', at: placed.createdAt, by: 'system', amount: 500 } as const
-  const refunded = { ...placed, history: [...placed.history, entry] }
+  const entry = { kind: 'refunded', at: placed.createdAt, by: 'system', amount: 500 } as const
+  const refunded = withEntry(placed, entry)
   expect(await composeFor(app, 'order.refunded', refunded)).not.toBeNull()
   expect(await composeFor(app, 'order.refunded', { ...refunded, holds: ['possible-duplicate'] })).toBeNull()
 })

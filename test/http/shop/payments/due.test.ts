@@ -192,7 +192,7 @@ describe('a failed payment', () => {
     const { app, read, failPayment } = await start('online')
     await failPayment('debit')
     const failed = { ...(await read()), payBy: (await read()).placedAt }
-    const expired = withEntry(failed, { status: 'cancelled', by: 'system', at: failed.createdAt })
+    const expired = withEntry(failed, { kind: 'expired', by: 'system', at: failed.createdAt })
     const compose = (type: string, order: OrderRecord) => {
       const event: ShopEvent = { number: 1, type, at: order.createdAt, subject: order.id, order }
       return app.app.composeMail(event, 'customer')

@@ -7,6 +7,7 @@ import type { ShopEvent } from '#node/api.ts'
 import { forkTimeline } from '#node/ops/backup/fork.ts'
 import type { FeedPage } from '#node/shop/events/event.ts'
 import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
+import { publishHistory } from '#node/shop/orders/ledger/published.ts'
 import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
 import { createStateMachine, replace, variant } from '#test/fixtures/stores.ts'
 import type { Host } from '#test/sim/machines/host.ts'
@@ -77,7 +78,7 @@ test('any node serves the order, account and product events, and each order even
   ])
   // Both status and history are as of the event.
   expect(events.slice(1, 3).map(({ order: then }) => then?.status)).toEqual(['placed', 'shipped'])
-  expect(events[1]?.order?.history.map(({ status }) => status)).toEqual(['pending', 'placed'])
+  expect(publishHistory(events[1]!.order!).map(({ status }) => status)).toEqual(['pending', 'placed'])
   expect(events[1]?.order?.contact).toEqual({ name: 'Ada' })
   const filtered = await cluster.run(
     api.feed.read({ after: start.next, types: ['order.shipped', 'account'], limit: 10 }),

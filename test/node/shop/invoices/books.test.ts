@@ -7,6 +7,7 @@ import type { Invoice } from '#node/shop/invoices/invoice.ts'
 import { monthReport } from '#node/shop/invoices/month-report.ts'
 import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
 import { getRemainder } from '#node/shop/orders/ledger/credits.ts'
+import { publishHistory } from '#node/shop/orders/ledger/published.ts'
 import { listNamedTaxes, sumGross, type TaxLine } from '#node/shop/quotes/totals.ts'
 import { forints, francs, zloty } from '#test/fixtures/currencies.ts'
 import { buyerContact } from '#test/fixtures/invoices.ts'
@@ -171,7 +172,7 @@ test('a fully refunded order leaves zero in both currencies at every tax rate, w
         sumTaxes(documents, ({ books }) => books!.taxes),
         `the books of case ${count}`,
       ).toEqual({})
-      for (const { status } of order.history) seen.add(status)
+      for (const { status } of publishHistory(order)) seen.add(status)
       if (order.exchangeFor) seen.add('exchange')
       if (documents.some(({ replaces }) => replaces)) seen.add('replacement')
     }

@@ -8,6 +8,7 @@
 import { describe, expect, test } from 'vitest'
 import type { OrderIntent } from '#crdt/types.ts'
 import type { ApplyOutcome } from '#node/core/log/outcome.ts'
+import { publishHistory } from '#node/shop/orders/ledger/published.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { CardShop } from '#test/features/gift-cards/node/card-shop.ts'
 import { summarize } from '#test/fixtures/reports.ts'
@@ -82,8 +83,13 @@ describe('placing', () => {
       createdAt: '2026-01-01T00:00:00.000Z',
       placedAt: '2026-01-01T00:00:03.000Z',
       history: [
-        { status: 'pending', at: '2026-01-01T00:00:00.000Z', by: 'user' },
-        { status: 'placed', at: '2026-01-01T00:00:03.000Z', by: 'system' },
+        { kind: 'pending', at: '2026-01-01T00:00:00.000Z', by: 'user' },
+        {
+          kind: 'placed',
+          at: '2026-01-01T00:00:03.000Z',
+          by: 'system',
+          effects: { status: 'placed', units: { toShip: [2, 1], stock: [-2, -1] } },
+        },
       ],
     })
     expect(outcome.order).toEqual({ ...order, contact: { name: 'Ada' }, note: 'n' })
@@ -152,7 +158,7 @@ describe('placing', () => {
     shop.place({ id: orderId(9), tags: [tag('sold')] })
     const order = toOrder(shop.place(more))
     expect(order).toMatchObject({ ...expected, status: 'refused', number: null })
-    expect(order.history.map((entry) => entry.status)).toEqual(['pending', 'refused'])
+    expect(publishHistory(order).map((entry) => entry.status)).toEqual(['pending', 'refused'])
     expect(shop.shop.orders.soldTo(tag('free'))).toBeNull()
     expect(shop.shop.orders.updatesSince(0, 9).at(-1)).toMatchObject({
       order: orderId(1),
@@ -195,7 +201,7 @@ describe('status', () => {
     })
     for (const body of [transition('cancelled'), transition('shipped'), transition('cancelled', user)])
       expect(shop.run(body).result).toMatchObject({ ok: false, code: 'conflict' })
-    expect(shop.shop.orders.get(orderId(1))?.history.at(-1)).toMatchObject({ status: 'shipped', by: 'admin' })
+    expect(shop.shop.orders.get(orderId(1))?.history.at(-1)).toMatchObject({ kind: 'shipped', by: 'admin' })
     expect(shop.shop.orders.updatesSince(0, 9)).toMatchObject([{ status: 'shipped', tags: ['w.1'] }])
   })
 
@@ -247,7 +253,7 @@ describe('shipping', () => {
     const shop = lampShop()
     shop.place()
     const shipped = shop.run(ship({ carrier: 'DHL', tracking: '0034' }))
-    expect(toOrder(shipped)).toMatchObject({ status: 'shipped', history: [{}, {}, { status: 'shipped' }] })
+    expect(toOrder(shipped)).toMatchObject({ status: 'shipped', history: [{}, {}, { kind: 'shipped' }] })
     expect(toOrder(shipped)).not.toHaveProperty('tracking')
     expect(shop.shop.orders.get(orderId(1))?.tracking?.[1]).toEqual({ carrier: 'DHL', tracking: '0034' })
     // A request based on the unshipped order must not overwrite the shipment.

@@ -2,6 +2,7 @@
 
 import { describe, expect, test } from 'vitest'
 import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
+import { publishHistory } from '#node/shop/orders/ledger/published.ts'
 import type { OrderStep } from '#node/shop/orders/order.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { summarize } from '#test/fixtures/reports.ts'
@@ -70,8 +71,8 @@ describe.each([2_000, 0])('an order with a total of %i', (total) => {
       expect(orderIn(shop).payment).toEqual(payment)
       expect(outcome?.order).toEqual(orderIn(shop))
       expect(
-        orderIn(shop)
-          .history.map((entry) => entry.status)
+        publishHistory(orderIn(shop))
+          .map((entry) => entry.status)
           .join(' '),
       ).toBe(`pending placed ${path}`)
       expect(shop.shop.orders.state()).toEqual(computeOrdersDigest([orderIn(shop)]))
@@ -139,7 +140,11 @@ test('an order’s history records who made each change, and a shopper can do no
   expect(asShopper('shipped')).toMatchObject({ code: 'forbidden' })
   expect(asShopper('cancelled')).toMatchObject({ value: { status: 'cancelled', payment: 'refund-due' } })
   expect(asShopper('cancelled')).toMatchObject({ value: { history: { length: 4 } } })
-  expect(orderIn(shop).history.at(-1)).toEqual({ status: 'cancelled', at: expect.any(String), by: 'user' })
+  expect(publishHistory(orderIn(shop)).at(-1)).toEqual({
+    status: 'cancelled',
+    at: expect.any(String),
+    by: 'user',
+  })
 })
 
 test('an order that was never placed accepts no payment', () => {

@@ -7,6 +7,7 @@ import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
 import { getLedger } from '#node/shop/orders/ledger/ledger.ts'
+import { publishHistory } from '#node/shop/orders/ledger/published.ts'
 import {
   computeCredit,
   computeRemainder,
@@ -31,7 +32,7 @@ function walk(input: Omit<TotalsInput, 'pricesIncludeTax'>, ...changes: OrderCha
   const order = new PricedOrder(createStateMachine(), { ...input, pricesIncludeTax: true })
   for (const change of [{ to: 'paid' }, { to: 'shipped' }, ...changes] as const)
     expect(order.change(change).result).toMatchObject({ ok: true })
-  const { amount, credit } = order.record.history.at(-1)!
+  const { amount, credit } = publishHistory(order.record).at(-1)!
   const taxes = credit?.taxes.map(({ rate, net, tax }) => `${net}+${tax} at ${rate}`).join(', ')
   return { order, amount, taxes, balance: getLedger(order.record).balance }
 }

@@ -1,20 +1,21 @@
-/** Decoding an order's stored history into events. */
+/** Reading a history as events, and the kinds that entries of the old shape get. */
 
 import { describe, expect, test } from 'vitest'
-import { getLatest, listEvents, type EventKind } from '#node/shop/orders/ledger/events.ts'
-import type { HistoryEntry } from '#node/shop/orders/order.ts'
+import type { EntryKind } from '#node/shop/orders/ledger/entry.ts'
+import { getLatest, listEvents } from '#node/shop/orders/ledger/events.ts'
+import type { OldEntry } from '#node/shop/orders/ledger/old-shape/schema.ts'
 import { LedgerShop } from '#test/fixtures/ledger-shop.ts'
 import { orderId } from '#test/fixtures/stores.ts'
 
-type Entry = Partial<HistoryEntry> & Pick<HistoryEntry, 'status'>
+type Entry = Partial<OldEntry> & Pick<OldEntry, 'status'>
 
 const toHistory = (...entries: Entry[]) => ({
-  history: entries.map((entry): HistoryEntry => ({ at: '', by: 'admin', ...entry })),
+  history: entries.map((entry): OldEntry => ({ at: '', by: 'admin', ...entry })),
 })
 const exchange = { order: orderId(1), number: '1001' }
 const oneUnit = [{ line: 0, quantity: 1 }]
 
-test.for<[EventKind, Entry]>([
+test.for<[EntryKind, Entry]>([
   ['refunded', { status: 'refunded' }],
   ['charged-back', { status: 'refunded', isChargeback: true }],
   ['offset', { status: 'refunded', amount: 1, exchange }],
@@ -75,7 +76,7 @@ describe('the outcome of a pending refund', () => {
   })
 
   test('links to no request if it names none, and two open requests have its amount', () => {
-    expect(getLatest(toHistory(request('a'), request('b'), outcome))).not.toHaveProperty('request')
+    expect(getLatest(toHistory(request('a'), request('b'), outcome))).toHaveProperty('request', undefined)
   })
 })
 
@@ -117,7 +118,7 @@ test('a withdrawn refund is stored with its request', () => {
   shop.run({ kind: 'payment.session', order, session: { ...session, status: 'paid', amount: 100 } })
   shop.run({ kind: 'payment.refund', order, reference: 'a', amount: 100 })
   shop.run({ kind: 'payment.refund-withdraw', order, by: 'Zoë' })
-  expect(shop.get(order).history.at(-1)!.request).toBe(3)
+  expect(shop.get(order).history.at(-1)).toHaveProperty('request', 3)
   expect(getLatest(shop.get(order))).toMatchObject({
     kind: 'refund-withdrawn',
     request: { reference: 'a' },

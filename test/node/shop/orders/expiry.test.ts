@@ -29,7 +29,7 @@ test('an unpaid order expires once and not before its deadline, and a payment af
   const { voter, expire, pay } = placeOrder()
   expect(expire().result).toMatchObject({ value: false })
   voter.extraTimeMs = hourMs
-  expect(expire().order?.history.at(-1)).toMatchObject({ status: 'cancelled', by: 'system' })
+  expect(expire().order?.history.at(-1)).toMatchObject({ kind: 'expired', by: 'system' })
   expect(expire().result).toMatchObject({ value: false })
   expect(pay(2_000).order).toMatchObject({ status: 'cancelled', payment: 'refund-due' })
 })

@@ -15,7 +15,9 @@ import {
   getLedger,
   isOpenStatus,
   isSale,
+  listSteps,
 } from '#node/shop/orders/ledger/ledger.ts'
+import { publishHistory } from '#node/shop/orders/ledger/published.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderPageQuery } from '#node/shop/orders/requests.ts'
 import { getUncollectable } from '#node/shop/orders/shipments/cash-on-delivery.ts'
@@ -239,7 +241,11 @@ function readCardBooks({ shop, models }: Story) {
   const cards = giftCards.page({ limit: 100 }).items.map(({ id, balance }) => {
     return { id, balance, movements: giftCards.pageMovements({ card: id, limit: 100 }).items.toReversed() }
   })
-  return { cards, orders: [...models.keys()].map((id) => toCardOrder(shop.get(id))), debits: [] }
+  return {
+    cards,
+    orders: [...models.keys()].map((id) => toCardOrder({ id, history: publishHistory(shop.get(id)) })),
+    debits: [],
+  }
 }
 
 /** Pays up to `max` of what is due for each order with a new gift card. */
@@ -278,11 +284,8 @@ test('in random order histories with gift cards, the cards match the orders, get
           if (!isRefund) story.models.get(id as OrderId)!.held -= returned
           // Only a cancellation refunds without being asked. The same event may have undone it since.
           const order = story.shop.get(id as OrderId)
-          const history = order.history.slice(
-            0,
-            order.history.findLastIndex(({ status }) => status === 'refunded'),
-          )
-          const isDue = isRefund ? sumMoney() <= 0 : getLedger({ ...order, history }).status === 'cancelled'
+          const index = publishHistory(order).findLastIndex(({ status }) => status === 'refunded')
+          const isDue = isRefund ? sumMoney() <= 0 : listSteps(order)[index]!.before === 'cancelled'
           expect(isDue, 'the cards’ turn').toBe(true)
         }
         expect(sumMoney(), 'the money').toBeGreaterThanOrEqual(isRefund ? Math.min(0, money) : -Infinity)

@@ -3,6 +3,7 @@
 import { describe, expect, test } from 'vitest'
 import { isExchanged } from '#node/shop/orders/ledger/exchanges.ts'
 import { findReasonToKeep } from '#node/shop/orders/ledger/lifecycle.ts'
+import { publishHistory } from '#node/shop/orders/ledger/published.ts'
 import { alignTax } from '#node/shop/orders/ledger/repricing.ts'
 import { listAgreed, listHeld, sumGiven } from '#node/shop/orders/ledger/shared-code.ts'
 import { changesMax } from '#node/shop/orders/ledger/state-machine.ts'
@@ -83,7 +84,10 @@ describe('a discount code that an order shares with its exchanges', () => {
     const shop = new LedgerShop()
     const id = shop.create({ S: 2 }, { discountCode: 'TEN' })
     const order = shop.get(shop.change(id, 'paid', 'shipped', { to: 'refunded', lines: oneUnit }))
-    const history = order.history.with(-1, { ...order.history.at(-1)!, status: 'refund-requested' })
+    const history = publishHistory(order).with(-1, {
+      ...publishHistory(order).at(-1)!,
+      status: 'refund-requested',
+    })
     const pending = { ...order, history }
     expect(listAgreed(() => pending, pending)).toMatchObject([{ quantity: 1, given: 500 }])
   })

@@ -6,11 +6,13 @@ import assert from 'node:assert/strict'
 import type { Draft } from '#features/staff-orders/node/draft.ts'
 import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
 import { getRemainder } from '#node/shop/orders/ledger/credits.ts'
+import { listEvents } from '#node/shop/orders/ledger/events.ts'
 import { getExpectedLedger, isOpenStatus, isSale } from '#node/shop/orders/ledger/ledger.ts'
+import { countPlaces } from '#node/shop/orders/ledger/places.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { getAmountToCollect } from '#node/shop/orders/shipments/cash-on-delivery.ts'
 import { listAwaitedReturns } from '#node/shop/orders/shipments/returns.ts'
-import { countOvershipped, listAllShipments } from '#node/shop/orders/shipments/shipments.ts'
+import { listAllShipments } from '#node/shop/orders/shipments/shipments.ts'
 import { zloty } from '#test/fixtures/currencies.ts'
 import { exportingSettings } from '#test/fixtures/invoices.ts'
 import { LedgerShop, toLines, type Items } from '#test/fixtures/ledger-shop.ts'
@@ -248,7 +250,7 @@ export class Story {
     // The offset that a credit moves would be a later change.
     if (this.models.size > 1 || !isSale(order.status)) return impossible
     const line = this.#random.below(order.lines.length)
-    if (countOvershipped(order)[line]! > 0) return impossible
+    if (countPlaces(order).overshipped[line]! > 0) return impossible
     const lines = [{ line, quantity: 1 }]
     const credit = this.#random.pick([{ amount }, { lines, restock: true }])
     const voiding = {
@@ -461,7 +463,9 @@ export class Story {
     const record = (): void => {
       const after = this.shop.get(order.id)
       // An order of which everything was credited and refunded stays ended.
-      const isReopened = after.history.slice(order.history.length).some(({ status }) => status === 'reopened')
+      const isReopened = listEvents(after)
+        .slice(order.history.length)
+        .some(({ kind }) => kind === 'reopened')
       if (isReopened) model.isCancelled = false
       const kept = model.lines.get(variant)
       const isOpen = isOpenStatus(order.status) || isReopened

@@ -7,10 +7,12 @@ import { sum } from 'es-toolkit/math'
 import { expect, test } from 'vitest'
 import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
 import { getQuote, listCredits } from '#node/shop/orders/ledger/credits.ts'
+import type { HistoryEntry } from '#node/shop/orders/ledger/entry.ts'
 import { getLedger } from '#node/shop/orders/ledger/ledger.ts'
+import { countReturned, listShippedLines } from '#node/shop/orders/ledger/places.ts'
+import { publishHistory } from '#node/shop/orders/ledger/published.ts'
 import { getOrderAtRevision, planRefund, withEntry } from '#node/shop/orders/ledger/state-machine.ts'
-import { countReturned, listShippedLines } from '#node/shop/orders/ledger/units.ts'
-import type { OrderRecord, HistoryEntry } from '#node/shop/orders/order.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { computeRemainder } from '#node/shop/quotes/credits.ts'
 import { allocateTaxes, type TotalsInput } from '#node/shop/quotes/totals.ts'
 import { summarize } from '#test/fixtures/reports.ts'
@@ -111,7 +113,7 @@ function expectConsistent(priced: PricedOrder): void {
   const returned = countReturned(order)
   const taxes = allocateTaxes(getQuote(order))
   const followed = new Units(order.lines)
-  for (const [index, entry] of order.history.entries()) {
+  for (const [index, entry] of publishHistory(order).entries()) {
     followed.record(entry)
     if (['cancelled', 'refunded'].includes(getOrderAtRevision(order, index + 1).status))
       followed.end(entry.restock)
@@ -298,13 +300,13 @@ function chargeBackFreeOrder(): OrderRecord {
   const { record } = new PricedOrder(createStateMachine(), { pricesIncludeTax: true, lines })
   const made = { at: record.createdAt, by: 'admin' } as const
   const entries: HistoryEntry[] = [
-    { ...made, status: 'paid', amount: 0 },
-    { ...made, status: 'shipped', lines: [{ line: 0, quantity: 1 }] },
-    { ...made, status: 'paid', amount: 500 },
-    { ...made, status: 'refunded', amount: 500 },
-    { ...made, status: 'refunded', amount: 500, isChargeback: true },
+    { ...made, kind: 'paid', amount: 0 },
+    { ...made, kind: 'shipped', shipment: 1, lines: [{ line: 0, quantity: 1 }] },
+    { ...made, kind: 'paid', amount: 500 },
+    { ...made, kind: 'refunded', amount: 500 },
+    { ...made, kind: 'charged-back', amount: 500 },
   ]
-  return entries.reduce(withEntry, record)
+  return withEntry(record, ...entries)
 }
 
 test('a free order that owes money after a chargeback is not paid', () => {
@@ -319,6 +321,6 @@ test('a free order that owes money after a chargeback can’t be refunded', () =
 
 test('a free order shows that its debt from a chargeback was written off', () => {
   const order = chargeBackFreeOrder()
-  const entry = { status: 'written-off', at: order.createdAt, by: 'admin', amount: 500 } as const
+  const entry = { kind: 'written-off', at: order.createdAt, by: 'admin', amount: 500 } as const
   expect(withEntry(order, entry).payment).toBe('written-off')
 })

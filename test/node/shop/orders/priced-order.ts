@@ -1,4 +1,5 @@
 import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
+import { withEntry } from '#node/shop/orders/ledger/state-machine.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { insert } from '#node/shop/orders/placing/insert.ts'
 import { computeTotals, type TotalsInput } from '#node/shop/quotes/totals.ts'
@@ -34,14 +35,16 @@ export class PricedOrder {
       quote,
       catalogVersion: 1,
       createdAt: at,
-      history: [
-        { status: 'pending', at, by: 'user' },
-        { status: 'placed', at, by: 'system' },
-      ],
+      history: [],
       contact: { name: 'Ada', country: 'DE' },
     }
     voter.shop.transaction((tables) => {
-      insert(tables, order, index, [])
+      insert(
+        tables,
+        withEntry(order, { kind: 'pending', at, by: 'user' }, { kind: 'placed', at, by: 'system' }),
+        index,
+        [],
+      )
       for (const line of order.lines)
         tables.stock.set(line.variant, { quantity: 0, allowsOversell: false }, index)
     })

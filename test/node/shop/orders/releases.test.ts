@@ -160,7 +160,7 @@ test('the last parcel completes an order only if its download is released', asyn
   const [early, late] = [await preorder(), await preorder()]
 
   const shipped = await cluster.run(api.orders.change(early, { to: 'shipped' }))
-  expect(shipped.history.at(-1)).toMatchObject({ status: 'partially-shipped' })
+  expect(shipped.history.at(-1)).toMatchObject({ kind: 'partially-shipped' })
   await cluster.fastForward(2 * minuteMs)
   expect(api.orders.awaitsDownload(stores.shop.orders.read(early))).toBe(true)
 

@@ -2,6 +2,7 @@
 
 import { describe, expect, test } from 'vitest'
 import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
+import { toOldShape } from '#node/shop/orders/ledger/old-shape/encoder.ts'
 import { listUnfinishedBusiness, type Business } from '#node/shop/orders/unfinished-business.ts'
 import { shippingRate } from '#test/fixtures/checkout.ts'
 import { buyerContact } from '#test/fixtures/invoices.ts'
@@ -184,7 +185,7 @@ describe('while an erasure is pending', () => {
 
 describe('a pickup from before pickups could be marked as collected', () => {
   function readyOldPickup(shop: LedgerShop): OrderId {
-    const { awaitsPickup: _mark, ...order } = shop.get(readyPickup(shop))
+    const { awaitsPickup: _mark, ...order } = toOldShape(shop.get(readyPickup(shop)))
     shop.voter.shop.transaction(({ orders }) => orders.rewrite(order, null))
     return order.id
   }

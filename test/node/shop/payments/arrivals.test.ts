@@ -2,6 +2,7 @@
 
 import { describe, expect, test } from 'vitest'
 import { getLedger } from '#node/shop/orders/ledger/ledger.ts'
+import { publishHistory } from '#node/shop/orders/ledger/published.ts'
 import { GatewayClient } from '#node/shop/payments/client.ts'
 import { Reconciler } from '#node/shop/payments/reconciler.ts'
 import { cases } from '#test/harness/settings.ts'
@@ -61,7 +62,7 @@ async function payAnother(shop: GatewayShop, gateway: GatewayId) {
   provider.pay(url)
   await shop.open(gateway)
   await cluster.run(reconciler.reconcile(shop.id))
-  const payment = shop.order.history.at(-1)!.reference!
+  const payment = publishHistory(shop.order).at(-1)!.reference!
   for (const old of [shop.account.events, paypal.account.events, shop.mollie.account.webhooks]) old.length = 0
   paypal.account.disputes.length = 0
   for (const old of shop.mollie.account.payments) Object.assign(old, { refunds: [], chargebacks: [] })
@@ -114,7 +115,9 @@ describe.for(gatewayIds)('with the gateway %s', (gateway) => {
         await learn('late webhooks')
         expectBooks()
         // Every other entry would have sent the customer an e-mail.
-        const mailed = shop.order.history.slice(3).filter(({ isChargeback }) => !isChargeback)
+        const mailed = publishHistory(shop.order)
+          .slice(3)
+          .filter(({ isChargeback }) => !isChargeback)
         expect(mailed).toMatchObject(refund > 0 ? [{ status: 'refunded', amount: refund }] : [])
       }
     },

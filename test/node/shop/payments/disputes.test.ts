@@ -3,6 +3,7 @@
 import { expect, test } from 'vitest'
 import { listStoredCredits } from '#node/shop/orders/ledger/credits.ts'
 import { getLedger } from '#node/shop/orders/ledger/ledger.ts'
+import { publishHistory } from '#node/shop/orders/ledger/published.ts'
 import { listUnfinishedBusiness } from '#node/shop/orders/unfinished-business.ts'
 import { recordDisputes, recordRefunds } from '#node/shop/payments/commands.ts'
 import { problem, signEvent } from '#test/fixtures/paypal/account.ts'
@@ -214,7 +215,7 @@ test('staff can void the credit that an older release created by booking PayPalâ
   await shop.cluster.run(shop.node.parts.log.submit(recordRefunds, body))
   account.dispute(url, 'SELLER')
   await shop.deliverAll('paypal')
-  await shop.change({ to: 'voided', entry: shop.order.history.findIndex(({ credit }) => credit) })
+  await shop.change({ to: 'voided', entry: publishHistory(shop.order).findIndex(({ credit }) => credit) })
   expect(getLedger(shop.order)).toMatchObject({ status: 'paid', credited: 0, balance: 0 })
 })
 

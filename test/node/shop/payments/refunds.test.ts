@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from 'vitest'
 import { getLedger } from '#node/shop/orders/ledger/ledger.ts'
-import { countRestocked } from '#node/shop/orders/ledger/units.ts'
+import { countPlaces } from '#node/shop/orders/ledger/places.ts'
 import { requestRefund } from '#node/shop/payments/commands.ts'
 import { restoredCluster } from '#test/fixtures/backups.ts'
 import { errorResponse } from '#test/fixtures/stripe/account.ts'
@@ -82,7 +82,7 @@ test('a full refund does not restock the order’s units if its request said not
   await shop.refund('a', { amount: 2_000, restock: false })
   await shop.settle()
   expect(shop.order.status).toBe('refunded')
-  expect(countRestocked(shop.order)).toEqual([0])
+  expect(countPlaces(shop.order)).toMatchObject({ cancelled: [2], stock: [-2] })
 })
 
 test('a refund is split across several Stripe payments, and the part that was paid by bank transfer stays due', async () => {

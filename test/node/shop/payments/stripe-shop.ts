@@ -1,4 +1,5 @@
 import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
+import { publishHistory } from '#node/shop/orders/ledger/published.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRequest } from '#node/shop/orders/requests.ts'
 import type { GatewayPort } from '#node/shop/payments/port.ts'
@@ -83,7 +84,9 @@ export class StripeShop extends StripeConnection {
 
   /** The history after the order was placed, as `status amount`. */
   get steps(): string[] {
-    return this.order.history.slice(2).map(({ status, amount = '' }) => `${status} ${amount}`.trim())
+    return publishHistory(this.order)
+      .slice(2)
+      .map(({ status, amount = '' }) => `${status} ${amount}`.trim())
   }
 
   async place(more: Partial<OrderRequest> = {}): Promise<OrderId> {
@@ -99,7 +102,7 @@ export class StripeShop extends StripeConnection {
   /** Pays by card, waits until the primary has found the payment, and returns its id. */
   async pay(): Promise<string> {
     const payment = this.account.pay(await this.checkOut())!
-    await this.waitFor(() => this.order.history.some(({ reference }) => reference === payment))
+    await this.waitFor(() => publishHistory(this.order).some(({ reference }) => reference === payment))
     return payment
   }
 

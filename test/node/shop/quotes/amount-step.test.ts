@@ -2,6 +2,7 @@
 
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { publishHistory } from '#node/shop/orders/ledger/published.ts'
 import { SockShop } from '#test/fixtures/sock-shop.ts'
 import { variant } from '#test/fixtures/stores.ts'
 import { cases } from '#test/harness/settings.ts'
@@ -64,7 +65,7 @@ test('totals, edits, exchanges and credits end in 0 with any tax, code and promo
     const edited = shop.get(id).total
     const credits = [shop.credit(id, 0), shop.credit(id, 1)]
     shop.change(id, 'shipped', { to: 'credited', lines: [{ line: 0, quantity: 1 }], fee: 130 })
-    const withFee = shop.get(id).history.at(-1)!.credit!.total
+    const withFee = publishHistory(shop.get(id)).at(-1)!.credit!.total
     const exchange = shop.exchange(id, { mug: 1 })
     const amounts = [total, edited, ...credits, withFee, shop.get(exchange).total, shop.get(id).total]
     expect(amounts.filter((amount) => amount <= 0 || amount % 10 !== 0)).toEqual([])

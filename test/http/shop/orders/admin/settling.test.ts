@@ -3,6 +3,7 @@
 import { expect, test } from 'vitest'
 import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
 import { listRelated } from '#node/shop/orders/ledger/exchanges.ts'
+import { listEntries } from '#node/shop/orders/ledger/history.ts'
 import { getLedger, isOpenStatus } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { recordDisputes } from '#node/shop/payments/commands.ts'
@@ -43,7 +44,7 @@ async function disturb(
     codes: [],
   }
   const change = (given: OrderChange) => node.orders.change(id, { reference: key, ...given })
-  const { reference } = random.pick(history)
+  const { reference } = random.pick(listEntries(order))
   const amount = 1 + random.below(total + 1)
   const dispute = {
     id: key,

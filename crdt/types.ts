@@ -1,4 +1,5 @@
 import type { OrderId, Sku, VariantId, Tag, UserId } from '#util/ids.ts'
+import type { OrderAmount } from '#util/money.ts'
 import type { LineKey } from './lines.ts'
 import type { LineMetadata, OrderDetails } from './order-details.ts'
 
@@ -21,7 +22,7 @@ export type IntentLine = {
   readonly sku: Sku | null
   readonly title: string
   readonly quantity: number
-  readonly unitPrice: number
+  readonly unitPrice: OrderAmount
 }
 
 /** What an order depends on besides its lines. */

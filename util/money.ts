@@ -16,6 +16,22 @@ export const orderTotalMax = 100_000_000_000
 /** Validates a price in minor units. */
 export const priceAmountSchema = z.int().min(0).max(priceAmountMax)
 
+declare const side: unique symbol
+/**
+ * An amount in the catalog's currency, or a value that has such amounts. The mark is optional, so that a plain
+ * number needs no cast, but a value that is `InOrderCurrency` is refused.
+ */
+export type InCatalogCurrency<Value> = Value & { readonly [side]?: 'catalog' }
+/** The counterpart of `InCatalogCurrency`, for the currency in which a shopper sees prices and orders. */
+export type InOrderCurrency<Value> = Value & { readonly [side]?: 'order' }
+/** Minor units of the shop's own currency, as staff have entered them. */
+export type CatalogAmount = InCatalogCurrency<number>
+/** Minor units of the currency of a page or an order. */
+export type OrderAmount = InOrderCurrency<number>
+
+/** Validates a price that staff enter. */
+export const catalogAmountSchema: z.ZodType<CatalogAmount, number> = priceAmountSchema
+
 /**
  * Validates a percentage from 0 to 100 as exact decimal text: at most four decimals, and no trailing zeros.
  */

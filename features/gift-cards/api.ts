@@ -152,8 +152,10 @@ export const adminGiftCardRoutes = [
     problems: ['key-reused', 'conflict', 'no-primary', 'outcome-unknown'],
     handler: async ({ shop, staff, body: { amount: money, ...rest } }) => {
       const currency = shop.node.currency.findOffered(money.currency) ?? shop.node.currency.own()
-      const { amount } = inCurrency(currency, () =>
-        check(z.object({ amount: positiveMoney }), { amount: money }, 'body'),
+      const { amount } = check(
+        z.object({ amount: inCurrency(positiveMoney, currency) }),
+        { amount: money },
+        'body',
       )
       const card = { ...rest, amount, currency: currency.code }
       return serializeWithCode(shop, await issueCard({ shop, staff }, card))

@@ -39,7 +39,7 @@ import { packingNotice } from '#http/shop/orders/admin/holds.ts'
 import { restockChoice } from '#http/shop/orders/admin/returns.ts'
 import { lineMetadataHtml } from '#http/shop/orders/metadata.ts'
 import { totalsHtml } from '#http/shop/quotes/totals.ts'
-import { convertPrice, type SellingCurrency } from '#node/shop/currency/conversion.ts'
+import type { SellingCurrency } from '#node/shop/currency/conversion.ts'
 import { getExpectedLedger } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { hasParcel } from '#node/shop/orders/shipments/fulfillment.ts'
@@ -205,9 +205,8 @@ function currencyHtml({ shop, task, form, currency }: DraftPage): Html | '' {
 }
 
 function searchHtml({ shop, currency, form, results }: DraftPage): Html {
-  const { catalog } = shop.node
   const items = results.map(({ variant, title, sku, level }) => {
-    const price = shop.i18n.money(convertPrice(catalog.variant(variant)?.price ?? 0, currency), currency.code)
+    const price = shop.i18n.money(shop.node.quotes.priceVariant(variant, { currency }), currency.code)
     const stock = level && (canSell(level) ? t('{count} in stock', { count: level.quantity }) : t('Sold out'))
     return html`${photo(shop, variant)}<span
         >${title}<small>${[sku, price, stock].filter(Boolean).join(' · ')}</small></span

@@ -5,7 +5,6 @@
 
 import { sum, sumBy } from 'es-toolkit/math'
 import { fullTitle } from '#node/shop/catalog/product.ts'
-import { convertPrice } from '#node/shop/currency/conversion.ts'
 import type { AppliedDiscount } from '#node/shop/discounts/discount.ts'
 import { getQuote, getRemainder, listCredits, listStoredCredits } from '#node/shop/orders/ledger/credits.ts'
 import { listEvents, listEventsOf } from '#node/shop/orders/ledger/events.ts'
@@ -110,10 +109,10 @@ function quoteDraft(
   discount: AppliedDiscount | undefined,
 ) {
   const { draft, base, contact: destination, conversion: currency } = subject
-  const { pricing, variants } = tables
+  const { pricing } = tables
   const lines = parts.map((part) => {
     const { variant, quantity, unitPrice, formerPrice, isGift } = part
-    const listed = convertPrice(variants.get(variant)?.price ?? 0, currency)
+    const listed = pricing.priceVariant(variant, { currency })
     const isPriceFinal = unitPrice !== undefined && formerPrice === undefined
     const isExcluded = findPromotion(base, part) !== undefined
     return { variant, quantity, unitPrice: unitPrice ?? listed, isPriceFinal, isGift, isExcluded }

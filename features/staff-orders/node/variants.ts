@@ -6,13 +6,13 @@
  */
 
 import { findFormerPrice, type Variant } from '#node/shop/catalog/variant.ts'
-import { convertPrice, type SellingCurrency } from '#node/shop/currency/conversion.ts'
+import type { SellingCurrency } from '#node/shop/currency/conversion.ts'
+import { priceVariant } from '#node/shop/currency/prices.ts'
 import type { OrderLine } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { scale } from '#node/shop/quotes/rounding.ts'
 import { ascending } from '#util/comparators.ts'
 import type { VariantId } from '#util/ids.ts'
-import type { Money } from '#util/money.ts'
 
 type Catalog = { readonly variants: Pick<OrderRows['variants'], 'get'> }
 
@@ -42,8 +42,9 @@ export function priceOtherVariant(
 ): number | undefined {
   if (!isSameProduct(tables, variant, line)) return undefined
   const agreed = line.unitPrice
-  const { variants } = tables.products.get(tables.variants.get(variant)!.handle)!
-  const convert = ({ amount }: Money): number => convertPrice(amount, conversion)
+  const { variants, isGiftCard } = tables.products.get(tables.variants.get(variant)!.handle)!
+  const convert = ({ amount }: Variant['price']): number =>
+    priceVariant({ price: amount, isGiftCard }, { currency: conversion })
   const wanted = variants.find((item) => item.id === variant)!
   // If the line's variant was deleted, the remaining variant with the nearest price takes its place.
   const old =

@@ -138,7 +138,7 @@ function createBodyReader(
   if (endpoint.isBodyRaw || endpoint.uploadSizeBytesMax !== undefined) return () => Promise.resolve()
   if (body === undefined) return requireNoBody
   const parse = (json: unknown, currency: Currency) =>
-    inCurrency(currency, () => check(compiled(body), json, 'body'))
+    check(compiled(inCurrency(body, currency)), json, 'body')
   const { findCurrency } = endpoint
   return (context, shop) =>
     readJson(context, { types, isOptional }, (json) =>

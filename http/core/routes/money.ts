@@ -46,36 +46,20 @@ export const percentBody = z
   .transform((percent) => normalizePercent(String(percent)))
   .openapi({ description: 'From 0 to 100, with at most four decimals', example: '8.875' })
 
-let activeCurrency: Currency | null = null
-
-/**
- * Runs a synchronous parse or encoding, in which the money codecs use `currency`. Zod passes no context to a
- * codec, and schemas are created before the shop's currency is known.
- */
-export function inCurrency<Result>(currency: Currency, run: () => Result): Result {
-  const outer = activeCurrency
-  activeCurrency = currency
-  try {
-    return run()
-  } finally {
-    activeCurrency = outer
-  }
+function failUnbound(): never {
+  assert(false, 'a schema with money runs only through `inCurrency` or `encode`')
 }
 
-function getCurrency(): Currency {
-  assert(activeCurrency !== null, 'a money codec runs only in `inCurrency` or `encode`')
-  return activeCurrency
-}
-
-/**
- * Returns a codec between `schema` and minor units. Decoding rejects an amount that is not in the currency
- * that `inCurrency` names.
- */
+/** Returns a codec between `schema` and minor units. It runs once `inCurrency` has given it a currency. */
 export function createMoneyCodec(schema: z.ZodType<z.output<typeof priceBody>, z.input<typeof priceBody>>) {
+  return z.codec(schema, storedAmount, { encode: failUnbound, decode: failUnbound })
+}
+
+/** Returns a codec of `createMoneyCodec` for a currency. Decoding rejects an amount in any other. */
+function bindCodec(schema: z.ZodType<z.output<typeof priceBody>>, own: Currency) {
   return z.codec(schema, storedAmount, {
-    encode: (amount) => serializeMoney(amount, getCurrency()),
+    encode: (amount) => serializeMoney(amount, own),
     decode: ({ amount, currency, digits }, { issues }) => {
-      const own = getCurrency()
       const fail = (field: string, message: string) =>
         issues.push({ code: 'custom', path: [field], message, input: amount, params: { isShopRule: true } })
       if (currency !== own.code) fail('currency', `must be ${own.code}`)
@@ -84,6 +68,43 @@ export function createMoneyCodec(schema: z.ZodType<z.output<typeof priceBody>, z
       return amount
     },
   })
+}
+
+/** The fields of Zod's definitions that hold other schemas: one, a list, or an object's shape. */
+const childFields = 'shape catchall element items rest options left right valueType innerType in out'.split(
+  ' ',
+)
+
+/** Copies the parts of a schema that lead to a money codec. A part without one is returned as it is. */
+function bind(part: unknown, currency: Currency): unknown {
+  if (typeof part !== 'object' || part === null) return part
+  if (!(part instanceof z.ZodType)) {
+    const bound = Object.entries(part).map(([key, child]) => [key, bind(child, currency)] as const)
+    if (Object.values(part).every((child, index) => child === bound[index]![1])) return part
+    return Array.isArray(part) ? bound.map(([, child]) => child) : Object.fromEntries(bound)
+  }
+  const def = part.def as typeof part.def & Record<string, unknown>
+  if (def['transform'] === failUnbound) {
+    const { transform, reverseTransform } = bindCodec(def['in'] as typeof priceBody, currency).def
+    return part.clone(z.util.mergeDefs(def, { transform, reverseTransform }))
+  }
+  const changed = childFields
+    .map((field) => [field, bind(def[field], currency)] as const)
+    .filter(([field, child]) => child !== def[field])
+  return changed.length === 0 ? part : part.clone(z.util.mergeDefs(def, Object.fromEntries(changed)))
+}
+
+/** The copies of each schema, by currency. */
+const boundSchemas = new WeakMap<z.ZodType, Map<string, unknown>>()
+
+/**
+ * Returns a schema whose money codecs read and write `currency`. It is a copy, because Zod passes no argument
+ * to a codec, and schemas are created before the shop's currency is known.
+ */
+export function inCurrency<Schema extends z.ZodType>(schema: Schema, { code, digits }: Currency): Schema {
+  return boundSchemas
+    .getOrInsertComputed(schema, () => new Map())
+    .getOrInsertComputed(`${code} ${digits}`, () => bind(schema, { code, digits })) as Schema
 }
 
 /** An amount in a request body. The handler gets minor units. */
@@ -105,5 +126,5 @@ export function encode<Schema extends z.ZodType>(
   value: z.output<Schema>,
   currency: Currency,
 ): z.input<Schema> {
-  return inCurrency(currency, () => z.encode(schema, value))
+  return z.encode(inCurrency(schema, currency), value)
 }

@@ -11,7 +11,7 @@ import { quoteHooks, type HookAnswer, type HookInput } from '#http/shop/quotes/h
 import type { QuoteHook, QuoteRequest, Text } from '#node/extension.ts'
 import type { CartView } from '#node/shop/carts/cart.ts'
 import { cartTotal } from '#node/shop/carts/pricing.ts'
-import { convertPrice } from '#node/shop/currency/conversion.ts'
+import { priceFee } from '#node/shop/currency/prices.ts'
 import { offeredOptionsMax } from '#node/shop/quotes/offer.ts'
 import { getTaxAddress } from '#node/shop/quotes/places.ts'
 import { shippingOptionSchema } from '#node/shop/quotes/shipping.ts'
@@ -87,7 +87,7 @@ function convertOption({ node }: AppContext, question: Question, given: z.output
   if (currency === chargedCurrency) return option
   if (currency !== question.currency)
     throw new Error(`a price in ${currency} can’t be charged in ${chargedCurrency}`)
-  return { ...option, price: convertPrice(option.price, node.currency.resolve(chargedCurrency)) }
+  return { ...option, price: priceFee(option.price, { currency: node.currency.resolve(chargedCurrency) }) }
 }
 
 /**

@@ -21,7 +21,8 @@ import { toShownProduct } from '#http/shop/catalog/shown-prices.ts'
 import type { Batch, Line, Order, Product, Shop, WritableShop, Shopper } from '#node/extension.ts'
 import { translateVariantTitle } from '#node/shop/catalog/line-title.ts'
 import type { Product as StoredProduct } from '#node/shop/catalog/product.ts'
-import { convertPrice, toBookAmount } from '#node/shop/currency/conversion.ts'
+import { toBookAmount } from '#node/shop/currency/conversion.ts'
+import { priceFee } from '#node/shop/currency/prices.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { getLedger, isSale } from '#node/shop/orders/ledger/ledger.ts'
 import { getStaffMetadata } from '#node/shop/orders/metadata.ts'
@@ -235,7 +236,7 @@ export function createPricedShop(shop: AppContext, name: string, prices?: ShownP
   const money: Shop['money'] = (amount, code) => {
     const shown = getCurrency(shop)
     return shop.i18n.money(
-      code === undefined ? (prices?.get(amount) ?? convertPrice(amount, shown)) : amount,
+      code === undefined ? (prices?.get(amount) ?? priceFee(amount, { currency: shown })) : amount,
       code ?? shown.code,
     )
   }

@@ -9,7 +9,7 @@ import { keyHeader, requestObject } from '#http/core/routes/request-schemas.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { skuField, variantField } from '#http/shop/catalog/schemas.ts'
 import { quantityMax, type CartChange } from '#node/shop/carts/cart.ts'
-import { convertItemPrice } from '#node/shop/currency/conversion.ts'
+import { priceVariant } from '#node/shop/currency/prices.ts'
 import { orderRecordSchema } from '#node/shop/orders/order.ts'
 import { SoukError, rethrowUnless } from '#util/errors.ts'
 import { parseSku } from '#util/ids.ts'
@@ -52,7 +52,10 @@ async function respondToChange({ shop, context, user }: ShopperRequest, change: 
     const currency = getCurrency(shop)
     const converted = data.map((one) => ({
       ...one,
-      old: convertItemPrice(one.old, currency, shop.node.quotes.isGiftCard(one.variant)),
+      old: priceVariant(
+        { price: one.old, isGiftCard: shop.node.quotes.isGiftCard(one.variant) },
+        { currency },
+      ),
     }))
     const changes = encode(priceChangesResponse, converted, currency)
     throw new SoukError(error.code, error.source.message, { ...error.source.data, changes }, { cause: error })

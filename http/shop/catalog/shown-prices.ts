@@ -9,18 +9,14 @@ import type { CartItemView, CartView } from '#node/shop/carts/cart.ts'
 import { giftCardSetting } from '#node/shop/catalog/gift-cards.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { exceedsPriorPrice, type Variant } from '#node/shop/catalog/variant.ts'
-import {
-  convertItemPrice,
-  findHighestPrice,
-  findLowestPrice,
-  isFurther,
-} from '#node/shop/currency/conversion.ts'
+import { isFurther } from '#node/shop/currency/conversion.ts'
+import { findHighestPrice, findLowestPrice, priceVariant } from '#node/shop/currency/prices.ts'
 import { isInEuropeanUnion } from '#node/shop/quotes/european-union.ts'
 import { computeAddedTax, parsePercent, scale, wholePercent } from '#node/shop/quotes/rounding.ts'
 import type { AddedTax, ProductQuery } from '#node/shop/search/product-query.ts'
 import { getAmountStep } from '#util/currencies.ts'
 import { dayMs } from '#util/durations.ts'
-import type { Money } from '#util/money.ts'
+import type { Money, InCatalogCurrency, InOrderCurrency } from '#util/money.ts'
 
 type Node = SharedNode
 
@@ -52,12 +48,20 @@ export function limitToPriorPrices(node: Node, product: Product): Product {
  * without added tax. A prior price takes the lowest rate since 30 days before the reduction, and a reduction that
  * the rounding swallows is not shown.
  */
-export function toOfferedProduct(shop: SharedContext, product: Product): Product {
+export function toOfferedProduct(
+  shop: SharedContext,
+  product: InCatalogCurrency<Product>,
+): InOrderCurrency<Product> {
   const { node, currencyCode: code } = shop
   if (code === undefined) return limitToPriorPrices(node, product)
   const currency = getCurrency(shop)
-  const convert = ({ amount }: Money): Money => ({
-    amount: convertItemPrice(amount, currency, product.isGiftCard),
+  const { isGiftCard } = product
+  const convert = ({ amount }: Variant['price']): Money => ({
+    amount: priceVariant({ price: amount, isGiftCard }, { currency }),
+    currency: code,
+  })
+  const toPrior = ({ amount }: Variant['price'], sinceMs: number): Money => ({
+    amount: node.currency.findPriorPrice({ price: amount, isGiftCard }, code, sinceMs),
     currency: code,
   })
   const variants = product.variants.map((variant) => {
@@ -69,10 +73,7 @@ export function toOfferedProduct(shop: SharedContext, product: Product): Product
       ...variant,
       price,
       compareAtPrice: former?.amount === price.amount ? null : former,
-      priorPrice: priorPrice && {
-        amount: node.currency.convertPriorPrice(priorPrice.amount, code, sinceMs),
-        currency: code,
-      },
+      priorPrice: priorPrice && toPrior(priorPrice, sinceMs),
     }
   })
   return limitToPriorPrices(node, { ...product, variants })
@@ -119,10 +120,12 @@ export function removeTax(gross: number, rate: string, step = 1): number {
 }
 
 /**
- * Returns a product with the prices that pages, structured data and the feed show. Don't apply it to its own
- * result, which would add tax twice.
+ * Returns a product with the prices that pages, structured data and the feed show.
  */
-export function toShownProduct(shop: SharedContext, stored: Product): Product {
+export function toShownProduct(
+  shop: SharedContext,
+  stored: InCatalogCurrency<Product>,
+): InOrderCurrency<Product> {
   const { node } = shop
   const product = toOfferedProduct(shop, stored)
   if (!addsTax(node)) return product
@@ -190,7 +193,7 @@ export function convertQuery(shop: SharedContext, query: ProductQuery): ProductQ
   return {
     ...query,
     currency,
-    ...(minPrice && { minPrice: findLowestPrice(minPrice, currency) }),
-    ...(maxPrice && { maxPrice: findHighestPrice(maxPrice, currency) }),
+    ...(minPrice && { minPrice: findLowestPrice(minPrice, { currency }) }),
+    ...(maxPrice && { maxPrice: findHighestPrice(maxPrice, { currency }) }),
   }
 }

@@ -11,7 +11,8 @@ import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { addTax, findAddedRate } from '#http/shop/catalog/shown-prices.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
-import { convertPrice, sellingCurrencySchema, type SellingCurrency } from '#node/shop/currency/conversion.ts'
+import { sellingCurrencySchema, type SellingCurrency } from '#node/shop/currency/conversion.ts'
+import { priceVariant } from '#node/shop/currency/prices.ts'
 import { takePage } from '#util/batches.ts'
 import { getAmountStep } from '#util/currencies.ts'
 import { normalizePercent } from '#util/money.ts'
@@ -62,10 +63,10 @@ export function previewHtml(shop: AppContext, typed: FormValues): Html {
     .flatMap((sort) => node.search.products({ status: 'active', sort, limit: 2 }).items)
   // Show fewer prices if the products are very large.
   const products = takePage(listed).map((json) => JSON.parse(json) as Product)
-  const toRow = ({ title, variants: [variant] }: Product, wanted: SellingCurrency) => [
+  const toRow = ({ title, isGiftCard, variants: [variant] }: Product, wanted: SellingCurrency) => [
     title,
     ...[own, wanted].map((one) => {
-      const price = convertPrice(variant!.price.amount, one)
+      const price = priceVariant({ price: variant!.price.amount, isGiftCard }, { currency: one })
       return i18n.money(addTax(price, findAddedRate(node, variant!), getAmountStep(one)), one.code)
     }),
   ]

@@ -2,7 +2,8 @@ import { hash as hashOnce } from 'node:crypto'
 import { sumBy } from 'es-toolkit/math'
 import { compareLines } from '#crdt/lines.ts'
 import type { VariantInfo } from '#node/shop/catalog/queries.ts'
-import { convertItemPrice, type SellingCurrency } from '#node/shop/currency/conversion.ts'
+import type { SellingCurrency } from '#node/shop/currency/conversion.ts'
+import { priceVariant } from '#node/shop/currency/prices.ts'
 import { ascending } from '#util/comparators.ts'
 import { SoukError, notFound } from '#util/errors.ts'
 import type { VariantId, Sku } from '#util/ids.ts'
@@ -173,7 +174,10 @@ export function convertCart(
   const { code } = currency
   if (cart.currency === code || currency.isOwn) return cart
   const items = cart.items.map(({ previousPrice: _own, agreedPrice, ...item }) => {
-    const unitPrice = convertItemPrice(item.unitPrice, currency, isGiftCard?.(item.variant))
+    const unitPrice = priceVariant(
+      { price: item.unitPrice, isGiftCard: isGiftCard?.(item.variant) },
+      { currency },
+    )
     return withPreviousPrice({ ...item, unitPrice, lineTotal: unitPrice * item.quantity }, agreedPrice, code)
   })
   return { ...cart, items, total: cartTotal(items), currency: code, hash: encodeCartToken(items, code) }

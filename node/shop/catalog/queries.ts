@@ -1,4 +1,5 @@
 import type { Handle, Sku, VariantId } from '#util/ids.ts'
+import type { CatalogAmount } from '#util/money.ts'
 import type { CatalogHistoryEntry, ProductStatus } from './product.ts'
 
 /** The variant data that carts and orders need. `price` is in minor units. */
@@ -9,7 +10,7 @@ export type VariantInfo = {
   readonly title: string
   readonly variantTitle: string
   readonly image: string | null
-  readonly price: number
+  readonly price: CatalogAmount
   readonly status: ProductStatus
 }
 

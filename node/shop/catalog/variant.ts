@@ -3,7 +3,7 @@ import { isCountry } from '#util/countries.ts'
 import { skuSchema, text, variantIdSchema } from '#util/id-schemas.ts'
 import type { VariantId } from '#util/ids.ts'
 import { metadataPatchSchema, metadataSchema } from '#util/metadata.ts'
-import { currencySchema, priceAmountSchema, type Money } from '#util/money.ts'
+import { currencySchema, type Money, catalogAmountSchema } from '#util/money.ts'
 import { measurementSchema } from './unit-price.ts'
 
 /** Maximum variants of one product, as at Shopify. */
@@ -11,7 +11,7 @@ export const variantsMax = 2_048
 /** Maximum weight of a variant: 1,000 metric tons. */
 export const weightGramsMax = 1_000_000_000
 
-const priceSchema = z.object({ amount: priceAmountSchema, currency: currencySchema })
+const priceSchema = z.object({ amount: catalogAmountSchema, currency: currencySchema })
 
 /** Maximum entries of a variant's price history. */
 export const pastPricesMax = 8

@@ -1,6 +1,6 @@
 /**
- * Converts amounts between the shop's own currency and the currencies that it sells in. Amounts are in minor
- * units, and no step uses binary fractions.
+ * The rates of the currencies that a shop sells in, and the conversion for its books. `prices.ts` converts the
+ * other way. Amounts are in minor units, and no step uses binary fractions.
  */
 
 import { z } from 'zod'
@@ -73,60 +73,8 @@ export function parseRate(rate: string): bigint {
 }
 
 /** Returns the minor units of a currency per minor unit of the shop's own, as a fraction. */
-function toRatio(rate: string, { digits, ownDigits }: BookRate): [bigint, bigint] {
+export function toRatio(rate: string, { digits, ownDigits }: BookRate): [bigint, bigint] {
   return [parseRate(rate), 10n ** BigInt(rateDecimals + ownDigits - digits)]
-}
-
-/** The ratio of each price rule. Parsing a rate costs more than converting with it, and a list has many prices. */
-const priceRatios = new WeakMap<SellingCurrency, [bigint, bigint]>()
-
-function getPriceRatio(currency: SellingCurrency): [bigint, bigint] {
-  return priceRatios.getOrInsertComputed(currency, () => toRatio(currency.rate, currency))
-}
-
-/**
- * Converts a price: returns the smallest amount of the form `n × step − less` that is at least the price
- * times the rate. Zero stays zero. For example, €10.00 at 4.40 with the ending .99 is 44.99.
- */
-export function convertPrice(amount: number, currency: SellingCurrency | undefined): number {
-  if (amount === 0 || !isFurther(currency)) return amount
-  const { step, less } = currency
-  const [times, per] = getPriceRatio(currency)
-  const divisor = BigInt(step) * per
-  return Number((BigInt(amount) * times + BigInt(less) * per + divisor - 1n) / divisor) * step - less
-}
-
-/**
- * Converts a threshold or an amount off, and rounds it down to a whole unit. Prices are rounded up, so items
- * that reach a minimum in the shop's own currency reach it in every currency.
- */
-export function convertThreshold(amount: number, currency: SellingCurrency | undefined): number {
-  if (!isFurther(currency)) return amount
-  const [times, per] = getPriceRatio(currency)
-  const exact = Number((BigInt(amount) * times) / per)
-  return exact - (exact % 10 ** currency.digits)
-}
-
-/** Converts an item's price. A gift card holds its price, so it gets a round amount, and no price ending. */
-export function convertItemPrice(
-  amount: number,
-  currency: SellingCurrency | undefined,
-  isGiftCard = false,
-): number {
-  return (isGiftCard ? convertThreshold : convertPrice)(amount, currency)
-}
-
-/** Returns the highest price of the catalog that is converted to at most `max`, which must not be negative. */
-export function findHighestPrice(max: number, currency: SellingCurrency | undefined): number {
-  if (!isFurther(currency)) return max
-  const { step, less } = currency
-  const [times, per] = getPriceRatio(currency)
-  return Number((BigInt(Math.max(0, max - ((max + less) % step))) * per) / times)
-}
-
-/** Returns the lowest price of the catalog that is converted to at least `min`. */
-export function findLowestPrice(min: number, currency: SellingCurrency | undefined): number {
-  return min === 0 ? 0 : findHighestPrice(min - 1, currency) + 1
 }
 
 /**

@@ -1,13 +1,14 @@
 import { z } from 'zod'
-import {
-  convertPrice,
-  convertThreshold,
-  isFurther,
-  type SellingCurrency,
-} from '#node/shop/currency/conversion.ts'
+import { isFurther, type SellingCurrency } from '#node/shop/currency/conversion.ts'
+import { priceFee, toAmountOff, toThreshold } from '#node/shop/currency/prices.ts'
 import { toFieldErrors, type FieldError } from '#util/field-errors.ts'
 import { omitUndefined, text, variantIdSchema } from '#util/id-schemas.ts'
-import { percentSchema, priceAmountSchema } from '#util/money.ts'
+import {
+  percentSchema,
+  priceAmountSchema,
+  type InCatalogCurrency,
+  type InOrderCurrency,
+} from '#util/money.ts'
 import { normalizeUnicode } from '#util/unicode.ts'
 
 /** Longest discount code, in characters. */
@@ -179,17 +180,18 @@ export type Discount = z.infer<typeof discountSchema> & { readonly changedAt?: s
  * shipping, so that it covers the same methods in every currency.
  */
 export function convertDiscount<Given extends Pick<Discount, 'value' | 'subtotalMin'>>(
-  discount: Given,
+  entered: Given & InCatalogCurrency<object>,
   currency: SellingCurrency | undefined,
-): Given {
+): InOrderCurrency<Given> {
+  const discount: Given = entered
   if (!isFurther(currency)) return discount
   const value = { ...discount.value }
-  if (value.type === 'amount') value.amount = convertThreshold(value.amount, currency)
-  if (value.type === 'free-shipping') value.priceMax &&= convertPrice(value.priceMax, currency)
+  if (value.type === 'amount') value.amount = toAmountOff(value.amount, { currency })
+  if (value.type === 'free-shipping') value.priceMax &&= priceFee(value.priceMax, { currency })
   return {
     ...discount,
     value,
-    subtotalMin: discount.subtotalMin && convertThreshold(discount.subtotalMin, currency),
+    subtotalMin: discount.subtotalMin && toThreshold(discount.subtotalMin, { currency }),
   }
 }
 

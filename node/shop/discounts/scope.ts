@@ -11,18 +11,20 @@ import {
   createFilterIndex,
   type CollectionSummary,
 } from '#node/shop/collections/collection.ts'
-import { convertPrice, type SellingCurrency } from '#node/shop/currency/conversion.ts'
+import type { SellingCurrency } from '#node/shop/currency/conversion.ts'
+import { priceVariant } from '#node/shop/currency/prices.ts'
 import { toProductId } from '#node/shop/records/product-ids.ts'
 import type { RecordRows } from '#node/shop/records/records-table.ts'
 import { normalize } from '#node/shop/search/text/characters.ts'
 import type { VariantId } from '#util/ids.ts'
+import type { CatalogAmount, OrderAmount } from '#util/money.ts'
 import type { AppliedDiscount } from './discount.ts'
 
 /** The tables that decide what a discount covers. Every node has them. */
 export type ScopeRows = Pick<CatalogRows, 'products'> & Pick<RecordRows, 'records'>
 
 /** A variant at a price in minor units. Without a price, it has the catalog's. */
-export type ScopeLine = { readonly variant: VariantId; readonly unitPrice?: number | undefined }
+export type ScopeLine = { readonly variant: VariantId; readonly unitPrice?: OrderAmount | undefined }
 
 /**
  * Matches runs of Latin, Greek, Cyrillic, punctuation, kana and full-width characters. Every code point in
@@ -63,11 +65,9 @@ function readItems(
     if (product === null) return null
     const variant = product.variants[0]!
     const regular = findFormerPrice(variant) ?? variant.price
-    return {
-      product,
-      isReduced:
-        (unitPrice ?? convertPrice(variant.price.amount, currency)) < convertPrice(regular.amount, currency),
-    }
+    const { isGiftCard } = product
+    const toShown = (price: CatalogAmount) => priceVariant({ price, isGiftCard }, { currency })
+    return { product, isReduced: (unitPrice ?? toShown(variant.price.amount)) < toShown(regular.amount) }
   })
 }
 

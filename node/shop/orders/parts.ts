@@ -4,6 +4,7 @@ import { z } from 'zod'
 import { variantReferenceShape } from '#node/shop/catalog/variant.ts'
 import { quoteSchema } from '#node/shop/quotes/quote.ts'
 import { orderIdSchema, text } from '#util/id-schemas.ts'
+import type { CatalogAmount, OrderAmount } from '#util/money.ts'
 
 export const orderStatusSchema = z.enum([
   'pending',
@@ -24,7 +25,7 @@ export const itemsSchema = z.object({
       ...variantReferenceShape,
       title: text(),
       quantity: z.int(),
-      unitPrice: z.int(),
+      unitPrice: z.int() as z.ZodType<OrderAmount, number>,
       /** Set to false for a line that needs no shipping, such as a download. */
       requiresShipping: z.literal(false).optional(),
       /** The units that were not in stock when the order took them. Absent if there were none. */
@@ -32,7 +33,7 @@ export const itemsSchema = z.object({
       /** Set for the one free unit that a promotion has added. */
       isGift: z.literal(true).optional(),
       /** For a gift: its price when it was ordered, in the shop's own currency. */
-      catalogPrice: z.int().optional(),
+      catalogPrice: (z.int() as z.ZodType<CatalogAmount, number>).optional(),
       /** For a pre-order: the release date that was promised. */
       releaseDate: text().optional(),
     }),

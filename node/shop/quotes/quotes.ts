@@ -3,6 +3,7 @@ import { formatInstant } from '#node/core/log/outcome.ts'
 import type { CartView } from '#node/shop/carts/cart.ts'
 import { cartTotal, withShownGifts, withShownTotal, encodeCartToken } from '#node/shop/carts/pricing.ts'
 import type { Measurement } from '#node/shop/catalog/unit-price.ts'
+import type { PriceContext } from '#node/shop/currency/prices.ts'
 import {
   getDiscountStatus,
   type Advertised,
@@ -19,6 +20,7 @@ import { ignoreExpected } from '#util/errors.ts'
 import { requireValid } from '#util/field-errors.ts'
 import type { UserId, VariantId } from '#util/ids.ts'
 import { LruMap } from '#util/lru.ts'
+import type { OrderAmount } from '#util/money.ts'
 import { trackReads } from '#util/read-set.ts'
 import { TimeSlice } from '#util/timing.ts'
 import { delaysParcel, listGiftVariants, listQuotes, type BestQuoteRows } from './best-quote.ts'
@@ -249,6 +251,11 @@ export class QuoteService {
 
   /** Returns whether a variant is the amount of a gift card. */
   readonly isGiftCard = (variant: VariantId): boolean => this.#context.shop.pricing.isGiftCard(variant)
+
+  /** Returns a variant's price in today's catalog, or 0 if it was deleted. */
+  priceVariant(variant: VariantId, context: PriceContext): OrderAmount {
+    return this.#context.shop.pricing.priceVariant(variant, context)
+  }
 
   /** Returns whether a cart has a gift card. */
   buysGiftCards({ items }: CartView): boolean {

@@ -1,14 +1,10 @@
 /** Shipping rates, and the options that they give an order. */
 
 import { z } from 'zod'
-import {
-  convertPrice,
-  convertThreshold,
-  isFurther,
-  type SellingCurrency,
-} from '#node/shop/currency/conversion.ts'
+import { isFurther, type SellingCurrency } from '#node/shop/currency/conversion.ts'
+import { priceFee, toThreshold } from '#node/shop/currency/prices.ts'
 import { text } from '#util/id-schemas.ts'
-import { priceAmountSchema } from '#util/money.ts'
+import { priceAmountSchema, type InCatalogCurrency, type InOrderCurrency } from '#util/money.ts'
 import { countryOrOthersSchema, otherCountries, placeSchema, rankPlaces, type Destination } from './places.ts'
 
 /** Longest name of a shipping method, in characters. */
@@ -69,11 +65,15 @@ export const shippingRateSchema = shippingOptionSchema.omit({ code: true, isPick
 export type ShippingRate = z.infer<typeof shippingRateSchema>
 
 /** Returns a shipping rate with its price and its thresholds in a currency. */
-export function convertShippingRate(rate: ShippingRate, currency: SellingCurrency | undefined): ShippingRate {
+export function convertShippingRate(
+  entered: InCatalogCurrency<ShippingRate>,
+  currency: SellingCurrency | undefined,
+): InOrderCurrency<ShippingRate> {
+  const rate: ShippingRate = entered
   if (!isFurther(currency)) return rate
-  const converted = { ...rate, price: convertPrice(rate.price, currency) }
+  const converted = { ...rate, price: priceFee(rate.price, { currency }) }
   for (const name of ['freeFrom', 'subtotalMin', 'subtotalBelow'] as const)
-    converted[name] &&= convertThreshold(converted[name], currency)
+    converted[name] &&= toThreshold(converted[name], { currency })
   return converted
 }
 

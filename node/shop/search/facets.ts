@@ -1,6 +1,6 @@
 import { sumBy } from 'es-toolkit/math'
 import { variantsMax } from '#node/shop/catalog/variant.ts'
-import { convertPrice, findLowestPrice } from '#node/shop/currency/conversion.ts'
+import { findLowestPrice, priceVariant } from '#node/shop/currency/prices.ts'
 import type { ListColumn } from './arrays.ts'
 import type { ProductColumns } from './columns.ts'
 import { filtersKey, filterBits, computeFilterMisses, selectFound, selectIds } from './filters.ts'
@@ -196,7 +196,8 @@ function computePriceFacet(
   const prices = isFiltered ? selectPrices(columns, ids, query) : columns.variants.getPrices(query.addedTax)
   // `ids` are sorted by their lowest entered price, which gives the quantiles unless other prices count.
   const sample = isFiltered || query.addedTax ? sampleLowestPrices(prices, ids) : null
-  const convert = (amount: number): number => convertPrice(amount, query.currency)
+  // A shop with gift cards converts through `addedTax`, and its queries have no `currency`.
+  const convert = (price: number): number => priceVariant({ price, isGiftCard: false }, query)
   const getQuantile = (band: number): number => {
     const at = Math.floor(((sample ?? ids).length * band) / bandsMax)
     return convert(sample === null ? columns.price[ids[at]!]! : sample[at]!)
@@ -204,7 +205,7 @@ function computePriceFacet(
   const starts = Array.from({ length: bandsMax }, (_, band) =>
     band === 0 ? 0 : Math.max(getQuantile(0), roundPrice(getQuantile(band))),
   )
-  const entered = Float64Array.from(starts, (start) => findLowestPrice(start, query.currency))
+  const entered = Float64Array.from(starts, (start) => findLowestPrice(start, query))
   const { counts, ...range } = countBands(prices, found, entered)
   const min = convert(range.min)
   const max = convert(range.max)

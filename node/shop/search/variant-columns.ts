@@ -1,6 +1,6 @@
 import type { StoredProduct } from '#node/shop/catalog/product.ts'
 import { singleVariantTitle } from '#node/shop/catalog/variant.ts'
-import { convertItemPrice } from '#node/shop/currency/conversion.ts'
+import { priceVariant } from '#node/shop/currency/prices.ts'
 import { ListColumn } from './arrays.ts'
 import type { Part, TakePart } from './cache/parts.ts'
 import { OptionPool } from './option-pool.ts'
@@ -97,7 +97,7 @@ export class VariantColumns {
     const codes = [...this.#taxClasses.get(id)]
     return Array.from(this.prices.get(id), (entered, at) => {
       const code = codes[at]!
-      const amount = convertItemPrice(entered, currency, code === giftCardCode)
+      const amount = priceVariant({ price: entered, isGiftCard: code === giftCardCode }, { currency })
       return add && code >= 0 ? add(amount, this.#taxClassNames[code] || null) : amount
     })
   }

@@ -6,7 +6,7 @@
 import { decodeProduct } from '#node/shop/catalog/canonical.ts'
 import type { CatalogVersionRecord } from '#node/shop/catalog/product.ts'
 import type { Variant } from '#node/shop/catalog/variant.ts'
-import { convertPrice } from '#node/shop/currency/conversion.ts'
+import { priceVariant } from '#node/shop/currency/prices.ts'
 import { computeCatalogDigest } from '#test/fixtures/catalog-digest.ts'
 import { listCartLines, wasPlaced } from '#test/sim/clients/order-book.ts'
 import type { Cluster } from '#test/sim/machines/cluster.ts'
@@ -69,7 +69,9 @@ export function checkOrderPrices(cluster: Cluster): void {
     if (!wasPlaced(order) || order.history[0]?.by === 'admin') continue
     for (const line of listCartLines(order)) {
       const variant = history.at(line.variant, order.catalogVersion)
-      const price = variant && convertPrice(variant.price.amount, order.conversion)
+      const price =
+        variant &&
+        priceVariant({ price: variant.price.amount, isGiftCard: false }, { currency: order.conversion })
       if (price === line.unitPrice && variant?.sku === line.sku) continue
       const sold = `${line.variant} at ${line.unitPrice} with the SKU ${line.sku}`
       const offered = variant === null ? 'not for sale' : `${price} with the SKU ${variant.sku}`

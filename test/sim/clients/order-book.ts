@@ -1,7 +1,7 @@
 import type { LineKey } from '#crdt/lines.ts'
 import type { NodeApi } from '#node/api.ts'
 import type { CartView } from '#node/shop/carts/cart.ts'
-import { convertPrice } from '#node/shop/currency/conversion.ts'
+import { priceVariant } from '#node/shop/currency/prices.ts'
 import { listEventsOf } from '#node/shop/orders/ledger/events.ts'
 import { withLineMetadata } from '#node/shop/orders/metadata.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
@@ -268,7 +268,8 @@ export class OrderBook {
     for (const { variant, unitPrice } of record.lines)
       if (
         ![...(shop.prices.get(variant) ?? [])].some(
-          (price) => convertPrice(price, record.conversion) === unitPrice,
+          (price) =>
+            priceVariant({ price, isGiftCard: false }, { currency: record.conversion }) === unitPrice,
         )
       )
         cluster.violation(`P7: ${key} charges ${unitPrice} for ${variant}, a price that was never set`)

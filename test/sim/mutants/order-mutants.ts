@@ -143,13 +143,11 @@ export const orderMutants: readonly Mutant[] = [
     scenario: priceChangeDuringCheckout,
     violation: /P7: order \S+ takes variant-0 at/,
     apply: () =>
-      mutateOrderTables(({ variants }, intent) => ({
-        variants: withOverrides(variants, {
-          get: (wanted) => {
-            const known = variants.get(wanted)
-            const price = intent.lines.find((line) => line.variant === wanted)?.unitPrice
-            return known === null || price === undefined ? known : { ...known, price }
-          },
+      mutateOrderTables(({ pricing }, intent) => ({
+        pricing: withOverrides(pricing, {
+          priceVariant: (wanted, context) =>
+            intent.lines.find((line) => line.variant === wanted)?.unitPrice ??
+            pricing.priceVariant(wanted, context),
         }),
       })),
   },

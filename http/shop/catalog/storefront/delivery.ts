@@ -9,7 +9,7 @@ import { countryName } from '#http/shop/addresses/countries.ts'
 import { findBackorderDate, describePreorder, findPreorderDate } from '#http/shop/catalog/backorders.ts'
 import { addTax, findAddedRate } from '#http/shop/catalog/shown-prices.ts'
 import type { Variant } from '#node/shop/catalog/variant.ts'
-import { convertPrice } from '#node/shop/currency/conversion.ts'
+import { priceVariant } from '#node/shop/currency/prices.ts'
 import { convertDiscount, type Advertised } from '#node/shop/discounts/discount.ts'
 import { listWaived } from '#node/shop/quotes/quote.ts'
 import {
@@ -49,7 +49,8 @@ function findDelivery(shop: SharedContext, variant: Variant, advertised: readonl
   const rates = zone
     .filter(({ pickup }) => pickup === undefined)
     .map((rate) => convertShippingRate(rate, currency))
-  const amount = convertPrice(variant.price.amount, currency)
+  // A gift card is not shipped, so it has no rates.
+  const amount = priceVariant({ price: variant.price.amount, isGiftCard: false }, { currency })
   const weightGrams = variant.weightGrams ?? 0
   const [cheapest] = listShippingOptions(rates, weightGrams, amount).sort(ascending(({ price }) => price))
   if (cheapest === undefined) return null

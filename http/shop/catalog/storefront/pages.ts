@@ -34,7 +34,7 @@ import {
 import { productsQuery } from '#http/shop/catalog/schemas.ts'
 import { convertQuery, findAddedTax } from '#http/shop/catalog/shown-prices.ts'
 import type { Collection } from '#node/shop/collections/collection.ts'
-import { convertPrice, convertThreshold } from '#node/shop/currency/conversion.ts'
+import { priceVariant } from '#node/shop/currency/prices.ts'
 import {
   optionValuesMax,
   type FacetCount,
@@ -181,9 +181,9 @@ function readListQuery({ shop, query: given, queries }: SharedVisit) {
   // gifts under €50 keeps its meaning in every currency. Typed prices are in the currency of the page.
   // The lower bound is rounded down like a gift card's price, so that a card at that bound stays in the list.
   for (const name of ['minPrice', 'maxPrice'] as const) {
-    const convert = name === 'minPrice' ? convertThreshold : convertPrice
+    const bound = { price: query[name]!, isGiftCard: name === 'minPrice' }
     if (given[name] && given['currency']?.toUpperCase() !== currency.code)
-      query[name] = Math.min(convert(query[name]!, currency), priceAmountMax)
+      query[name] = Math.min(priceVariant(bound, { currency }), priceAmountMax)
   }
   const named = (query.minPrice ?? query.maxPrice) !== undefined &&
     shop.currencyCode && { currency: currency.code }

@@ -4,7 +4,7 @@ import type { AppContext } from '#http/core/context.ts'
 import type { Columns } from '#http/core/csv/report.ts'
 import { formatPrice } from '#http/core/ui/i18n/price.ts'
 import { territories } from '#http/shop/quotes/admin/eu-vat.ts'
-import { convertPrice } from '#node/shop/currency/conversion.ts'
+import { priceVariant } from '#node/shop/currency/prices.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { countUnshipped } from '#node/shop/orders/shipments/fulfillment.ts'
@@ -40,7 +40,9 @@ export function listCustomsItems(shop: AppContext, order: OrderRecord) {
     if (quantity === 0) return []
     const { amount, discount } = quote.lines[index]!
     const paid = amount - discount - (quote.pricesIncludeTax ? taxes[index]! : 0)
-    const price = line.unitPrice || convertPrice(line.catalogPrice ?? 0, order.conversion)
+    const price =
+      line.unitPrice ||
+      priceVariant({ price: line.catalogPrice ?? 0, isGiftCard: false }, { currency: order.conversion })
     const value = Math.round((paid * quantity) / line.quantity) || price * quantity
     const { customsCode, originCountry, weightGrams } =
       shop.node.catalog.lines.getForLine(line.variant)?.variants[0] ?? {}

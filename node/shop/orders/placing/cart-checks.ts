@@ -54,8 +54,7 @@ export function checkPrices(tables: OrderRows, intent: OrderIntent): Refusal | n
   for (const line of intent.lines) {
     if (changes.some(({ variant }) => variant === line.variant)) continue
     const info = tables.variants.get(line.variant)
-    const price =
-      info?.status === 'active' ? tables.pricing.convertPrice(line.variant, info.price, currency) : null
+    const price = info?.status === 'active' ? tables.pricing.priceVariant(line.variant, { currency }) : null
     if (price !== line.unitPrice)
       changes.push({ ...toReference(tables, line), old: line.unitPrice, new: price })
   }

@@ -125,7 +125,7 @@ function priceLines(lines: readonly CartLine[], { catalog, currency }: CheckoutI
   const rule = catalog.currency.resolve(currency)
   return lines.map(({ variant, quantity, metadata }) => {
     const { sku, title } = variants.getLabel(variant)
-    const unitPrice = catalog.pricing.convertPrice(variant, variants.get(variant)?.price ?? 0, rule)
+    const unitPrice = catalog.pricing.priceVariant(variant, { currency: rule })
     const line = { variant, sku, title: truncate(title, titleLengthMax), quantity, unitPrice }
     return withMetadata(line, metadata)
   })

@@ -40,7 +40,7 @@ export function findEvidence(
     const info = variants.get(line.variant)
     if (info?.status !== 'active') unavailable.push(line)
     else if (
-      pricing.convertPrice(line.variant, info.price, currency.resolve(intent.currency)) !== line.unitPrice
+      pricing.priceVariant(line.variant, { currency: currency.resolve(intent.currency) }) !== line.unitPrice
     )
       repriced.push(line)
   }

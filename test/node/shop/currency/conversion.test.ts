@@ -3,16 +3,8 @@
 import { sum } from 'es-toolkit/math'
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
-import {
-  convertPrice,
-  convertThreshold,
-  findHighestPrice,
-  findLowestPrice,
-  rateSchema,
-  toBookAmount,
-  toIdentity,
-  type SellingCurrency,
-} from '#node/shop/currency/conversion.ts'
+import { rateSchema, toBookAmount, toIdentity, type SellingCurrency } from '#node/shop/currency/conversion.ts'
+import { findHighestPrice, findLowestPrice, priceVariant, toThreshold } from '#node/shop/currency/prices.ts'
 import { forints, francs, zloty } from '#test/fixtures/currencies.ts'
 import { priceAmountMax } from '#util/money.ts'
 
@@ -21,6 +13,10 @@ const chf = { ...francs, digits: 2, ownDigits: 2 }
 const huf = { ...forints, digits: 0, ownDigits: 2 }
 /** Euros, in a shop in yen. */
 const eur = { code: 'EUR', rate: '0.0062', step: 1, less: 0, bookRate: '0.006', digits: 2, ownDigits: 0 }
+
+const convertPrice = (price: number, currency: SellingCurrency) =>
+  priceVariant({ price, isGiftCard: false }, { currency })
+const convertThreshold = (amount: number, currency: SellingCurrency) => toThreshold(amount, { currency })
 
 test.for([
   [1_000, pln, 4_499],
@@ -104,7 +100,10 @@ test('items that reach a minimum in the shop’s currency reach it in every curr
 
 test('a filter’s bounds are converted back to exactly the prices that are shown within them', async () => {
   const property = fc.property(currencies, fc.nat(100_000), (currency, bound) => {
-    const [lowest, highest] = [findLowestPrice(bound + 1, currency), findHighestPrice(bound, currency)]
+    const [lowest, highest] = [
+      findLowestPrice(bound + 1, { currency }),
+      findHighestPrice(bound, { currency }),
+    ]
     expect(convertPrice(highest, currency)).toBeLessThanOrEqual(bound)
     expect(convertPrice(lowest, currency)).toBeGreaterThan(bound)
     expect(lowest).toBe(highest + 1)

@@ -98,6 +98,7 @@ test('a rate reaches non-voters, changes no product, and outdates only what has 
   await cluster.waitFor('the rate', () => currency.resolve('PLN').rate === '4.5')
   expect({ zloty: inZloty!.verify(), francs: inFrancs!.verify() }).toEqual({ zloty: false, francs: true })
   expect(catalog.version()).toBe(version)
-  expect(currency.convertPriorPrice(15_000, 'PLN', 0)).toBe(66_099)
-  expect(currency.convertPriorPrice(15_000, 'PLN', clusterTime.calendarMs() + 60_000)).toBe(67_599)
+  const jacket = { price: 15_000, isGiftCard: false }
+  expect(currency.findPriorPrice(jacket, 'PLN', 0)).toBe(66_099)
+  expect(currency.findPriorPrice(jacket, 'PLN', clusterTime.calendarMs() + 60_000)).toBe(67_599)
 })

@@ -2,7 +2,8 @@
 
 import { sumBy } from 'es-toolkit/math'
 import { expect, test } from 'vitest'
-import { convertPrice, toBookAmount } from '#node/shop/currency/conversion.ts'
+import { toBookAmount } from '#node/shop/currency/conversion.ts'
+import { priceVariant } from '#node/shop/currency/prices.ts'
 import type { Invoice } from '#node/shop/invoices/invoice.ts'
 import { monthReport } from '#node/shop/invoices/month-report.ts'
 import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
@@ -47,7 +48,11 @@ class Sale {
     shop.run({ kind: 'currency.put', change: currency })
     const rule = shop.voter.shop.currency.resolve(currency.code)
     const lines = (['vase', 'book', 'mug'] as const).map((name) =>
-      intentLine(name, 1 + random.below(3), convertPrice(prices[name], rule)),
+      intentLine(
+        name,
+        1 + random.below(3),
+        priceVariant({ price: prices[name], isGiftCard: false }, { currency: rule }),
+      ),
     )
     const terms = { availabilityIndex: shop.voter.index, ...(random.chance(0.5) && { discountCode: 'TEN' }) }
     const contact = random.chance(0.3) ? winnipeg : buyerContact

@@ -6,7 +6,7 @@ import type { EntryKind } from '#node/shop/orders/ledger/entry.ts'
 import { getLatest } from '#node/shop/orders/ledger/events.ts'
 import { isCardPurchase } from '#node/shop/orders/ledger/gift-cards.ts'
 import { isSale } from '#node/shop/orders/ledger/ledger.ts'
-import { countReturnable } from '#node/shop/orders/ledger/places.ts'
+import { countPlaces, countReturnable } from '#node/shop/orders/ledger/places.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { isPickup, isCollected } from '#node/shop/orders/shipments/fulfillment.ts'
 import { listShipments, sumByLine, type Shipment } from '#node/shop/orders/shipments/shipments.ts'
@@ -77,10 +77,14 @@ export function countRequested(order: OrderRecord, withdrawals: readonly Withdra
   return sumByLine(order, open)
 }
 
-/** Returns how many units of each line the customer has, less those in the open returns among `withdrawals`. */
+/**
+ * Returns how many units of each line the customer has, less those in the open returns among `withdrawals`. Units
+ * that wait at the counter don't count.
+ */
 export function countUnrequested(order: OrderRecord, withdrawals: readonly Withdrawal[]): number[] {
   const requested = countRequested(order, withdrawals)
-  return countKept(order).map((units, line) => units - requested[line]!)
+  const { withCustomer } = countPlaces(order)
+  return countKept(order).map((units, line) => Math.min(units, withCustomer[line]!) - requested[line]!)
 }
 
 /**

@@ -12,6 +12,7 @@ import {
   type Rejection,
 } from '#node/shop/orders/changes/order-change.ts'
 import { findErasure } from '#node/shop/orders/erased-customer.ts'
+import { withPlanned } from '#node/shop/orders/ledger/decide.ts'
 import { getLatest } from '#node/shop/orders/ledger/events.ts'
 import { hasHold, isInReview, describeHolds } from '#node/shop/orders/ledger/holds.ts'
 import { isOpenStatus, isSale } from '#node/shop/orders/ledger/ledger.ts'
@@ -144,11 +145,12 @@ function planCancellation(change: OrderChange, order: OrderRecord): Plan | Rejec
  */
 export function checkRequestedStay(
   order: OrderRecord,
-  { lines }: Shipment,
+  { number, lines }: Shipment,
   requested: readonly number[],
 ): Rejection | null {
-  const returnable = countReturnable(order)
-  return lines.some(({ line, quantity }) => returnable[line]! - quantity < (requested[line] ?? 0))
+  if (lines.every(({ line }) => !requested[line])) return null
+  const { withCustomer } = countPlaces(withPlanned(order, { kind: 'shipment-cancelled', shipment: number }))
+  return lines.some(({ line }) => withCustomer[line]! < requested[line]!)
     ? {
         problem:
           'the customer has asked to return items of this shipment; decline or close that return first',

@@ -1,0 +1,48 @@
+/** A return claims only units that the customer has, and none that wait at the counter. */
+
+import { expect, test } from 'vitest'
+import { shippingRate } from '#test/fixtures/checkout.ts'
+import { LedgerShop } from '#test/fixtures/ledger-shop.ts'
+import { orderId } from '#test/fixtures/stores.ts'
+
+const lines = [{ line: 0, quantity: 1 }]
+const id = orderId(900)
+
+/** Orders two shirts. The customer has collected one, and the other waits at the counter. */
+function collectOneOfTwo() {
+  const counter = shippingRate('Counter', 0, { countries: ['DE'], pickup: { instructions: '' } })
+  const shop = new LedgerShop({ shippingRates: [counter] })
+  const order = shop.change(shop.create({ S: 2 }), 'paid', { to: 'shipped', lines })
+  shop.run({ kind: 'order.collect', order })
+  shop.change(order, { to: 'shipped', lines })
+  const statement = { name: 'Ada', email: 'ada@example.org', order }
+  const items = [{ ...lines[0]!, reason: 'too-small' as const }]
+  const request = (): void =>
+    shop.run({ kind: 'withdrawal.request-return', id, order, statement, emailKey: '', items, days: 30 })
+  return { shop, order, request }
+}
+
+test('after the collected unit is refunded, the one at the counter can’t be requested instead', () => {
+  const { shop, order, request } = collectOneOfTwo()
+  shop.change(order, { to: 'refunded', lines, restock: true })
+  expect(request).toThrow('at most 0 of line 0')
+})
+
+test('a closed return is not reopened for the unit at the counter', () => {
+  const { shop, order, request } = collectOneOfTwo()
+  const resolve = (isResolved: boolean) =>
+    shop.run({ kind: 'withdrawal.update', id, isResolved, periodDays: 14 })
+  request()
+  resolve(true)
+  shop.change(order, { to: 'refunded', lines, restock: true })
+  expect(() => resolve(false)).toThrow('the units of this return are settled')
+})
+
+test('an open return keeps the collected shipment from being canceled, but not the one at the counter', () => {
+  const { shop, order, request } = collectOneOfTwo()
+  const cancel = (shipmentNumber: number) => shop.change(order, { to: 'shipment-cancelled', shipmentNumber })
+  request()
+  expect(() => cancel(1)).toThrow('the customer has asked to return')
+  cancel(2)
+  expect(shop.get(order).status).toBe('paid')
+})

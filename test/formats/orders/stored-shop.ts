@@ -8,9 +8,9 @@ import { mock } from 'node:test'
 import Database from 'better-sqlite3'
 import { PdfThread, type PdfRequest } from '#http/shop/invoices/pdf/thread.ts'
 import { openForRestore } from '#node/core/state/restore.ts'
-import { asAdmin, createTestNode } from '#test/fixtures/shop.ts'
+import { asAdmin, createTestNode, type TestNode } from '#test/fixtures/shop.ts'
 import { newCluster, waitTimeoutMs } from '#test/fixtures/simulated-cluster.ts'
-import { clusterId } from '#test/fixtures/stores.ts'
+import { clusterId, withStubs } from '#test/fixtures/stores.ts'
 import type { Host } from '#test/sim/machines/host.ts'
 import { wallStartMs } from '#test/sim/machines/scheduler.ts'
 import { closing } from '#util/closing.ts'
@@ -19,7 +19,11 @@ import type { Question, StoredShop } from './recording.ts'
 /** A response, with its body read. */
 type Reply = { readonly status: number; readonly headers: Headers; readonly text: string }
 /** A running node. */
-export type RunningShop = AsyncDisposable & { send(question: Question): Promise<Reply> }
+export type RunningShop = AsyncDisposable & {
+  /** Its requests advance the simulated time. */
+  readonly testNode: TestNode
+  send(question: Question): Promise<Reply>
+}
 
 /** Returns the schema and all rows of a serialized database. */
 export function toStoredShop(bytes: Buffer): StoredShop {
@@ -55,8 +59,9 @@ function serialize({ schema, rows }: StoredShop): Buffer {
 function install(host: Host, stored: StoredShop): void {
   const identity = { memberId: host.id, privateKey: new Uint8Array([1]) }
   const stores = openForRestore(host.application, null, identity, [serialize(stored)])
+  const { index } = stores.shop.applied()
   stores.forgetCluster()
-  stores.begin(clusterId, stores.shop.applied().index)
+  stores.begin(clusterId, index)
   host.restore(stores.serialize())
   stores.close(true)
 }
@@ -86,18 +91,23 @@ export async function startStoredShop(stored: StoredShop, nowMs: number): Promis
   await cluster.runFor(nowMs - wallStartMs)
   install(host, stored)
   assert(await cluster.boot(waitTimeoutMs), 'the node did not start')
-  const { app, url } = createTestNode(host)
-  cleanup.defer(() => app.close())
+  const node = createTestNode(host)
+  cleanup.defer(() => node.app.close())
+  const { url } = node
+  const app = withStubs(node.app, {
+    fetch: (...request) => cluster.run(Promise.resolve(node.app.fetch(...request))),
+  })
 
   async function send({ path, json }: Question): Promise<Reply> {
     const headers = { ...asAdmin, ...(json && { 'content-type': 'application/json' }) }
     const init = { headers, ...(json && { method: 'POST', body: JSON.stringify(json) }) }
-    const response = await app.fetch(new Request(`${url}/api/admin/${path}`, init), {})
+    const response = await node.app.fetch(new Request(`${url}/api/admin/${path}`, init), {})
     return { status: response.status, headers: response.headers, text: await response.text() }
   }
 
   const running = cleanup.move()
   return {
+    testNode: { ...node, app },
     send: (question) => cluster.run(send(question)),
     [Symbol.asyncDispose]: () => running.disposeAsync(),
   }

@@ -4,32 +4,18 @@ import { expect, test } from 'vitest'
 import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
 import { listRelated } from '#node/shop/orders/ledger/exchanges.ts'
 import { listEntries } from '#node/shop/orders/ledger/history.ts'
-import { getLedger, isOpenStatus } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { recordDisputes } from '#node/shop/payments/commands.ts'
 import type { TestNode } from '#test/fixtures/shop.ts'
 import { cases, seed } from '#test/harness/settings.ts'
-import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
+import { AdminClient } from '#test/http/admin-client.ts'
 import { mailingShop, order as placeOrder } from '#test/http/shop/mail/mailbox.ts'
 import { drawEdit, drawExchange } from '#test/sim/clients/drafts.ts'
 import { drawTransition } from '#test/sim/clients/transitions.ts'
 import { seededRandom, type SeededRandom } from '#test/sim/machines/random.ts'
 import { ignoreExpected } from '#util/errors.ts'
 import type { OrderId, Sku } from '#util/ids.ts'
-
-/** The labels that two kinds of merchants press, in the order of their preference. */
-const habits = {
-  insists:
-    /^(End hold|Decline request|Let the customer keep)|^Record refund|^Record payment|^(Ship|Complete)/,
-  givesUp: /^(End hold|Let the customer keep)|^Yes, cancel order|^Record refund|^Write off|^(Ship|Complete)/,
-}
-
-function isSettled(order: OrderRecord): boolean {
-  const { status, holds, payment } = order
-  return (
-    !isOpenStatus(status) && holds === undefined && payment !== 'refund-due' && getLedger(order).balance === 0
-  )
-}
+import { settleOrders } from './buttons.ts'
 
 /** Does something to an order that staff, its shopper or a bank may do. Returns the order to go on with. */
 async function disturb(
@@ -72,31 +58,6 @@ async function disturb(
   return (await random.pick(events)().catch(ignoreExpected))?.id ?? id
 }
 
-/**
- * Submits the form on an order's page that a merchant prefers, with the amounts that it offers. Returns its
- * label.
- */
-async function press(admin: AdminClient, id: OrderId, habit: RegExp, reference: string): Promise<string> {
-  const { text } = await admin.get(`/admin/orders/${id}`)
-  expect(text).not.toMatch(/undefined|NaN/)
-  const forms = [...text.matchAll(/<form[^>]*>[\s\S]*?<\/form>/g)].map(([form]) => ({
-    label: /<button[^>]*>([^<]*)/.exec(form)?.[1]?.trim() ?? '',
-    action: /action="([^"]*)"/.exec(form)?.[1] ?? '',
-    fields: readFormFields(form.replace('<form', '<form class="chosen"'), 'chosen'),
-  }))
-  const offered = forms.filter(({ fields }) => fields['amount'] !== '')
-  const [form] = habit.source
-    .split(/\|(?=\^)/)
-    .flatMap((pattern) => offered.filter(({ label }) => new RegExp(pattern).test(label)))
-  if (form === undefined) return 'no button'
-  const { status } = await admin.post(form.action, {
-    ...form.fields,
-    ...('reference' in form.fields && { reference }),
-    ignoreHolds: 'true',
-  })
-  return `${form.label} ${status}`
-}
-
 test.for(['insists', 'givesUp'] as const)(
   'after any random sequence of events, the buttons on the order page lead to a settled order (merchant’s strategy: %s)',
   async (habit) => {
@@ -108,15 +69,8 @@ test.for(['insists', 'givesUp'] as const)(
       let { id } = await placeOrder(app, { paymentMethod: random.pick(['bank-transfer', 'on-delivery']) })
       for (let step = random.below(12); step >= 0; step -= 1)
         id = await disturb(app, random, read(id), `k${run}_${step}`)
-      const findUnsettled = () => listRelated(read, read(id)).findLast((order) => !isSettled(order))
-      const pressed: string[] = []
-      for (let order = findUnsettled(); order !== undefined; order = findUnsettled()) {
-        pressed.push(await press(admin, order.id, habits[habit], `${run} ${pressed.length}`))
-        expect(
-          pressed.length < 20 && pressed.at(-1)!.endsWith(' 303'),
-          `${pressed.join()}: ${JSON.stringify(order)}`,
-        ).toBe(true)
-      }
+      const related = listRelated(read, read(id)).map((order) => order.id)
+      expect(await settleOrders(app, admin, related, habit)).toBeNull()
     }
   },
 )

@@ -3,14 +3,16 @@
 import { sum, sumBy } from 'es-toolkit/math'
 import { expect } from 'vitest'
 import { listStoredCredits } from '#node/shop/orders/ledger/credits.ts'
-import { isOpenStatus, isSale } from '#node/shop/orders/ledger/ledger.ts'
+import { getRevision } from '#node/shop/orders/ledger/history.ts'
+import { isSale } from '#node/shop/orders/ledger/ledger.ts'
 import { getOrderAtRevision } from '#node/shop/orders/ledger/state-machine.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { reportSales, summarize } from '#test/fixtures/reports.ts'
 import { handle, variantId } from '#test/fixtures/stores.ts'
 import { seededRandom, type SeededRandom } from '#test/sim/machines/random.ts'
 import type { OrderId } from '#util/ids.ts'
-import type { Story } from './ledger-story.ts'
+import { goods, toProduct } from './price-list.ts'
+import type { Story } from './story.ts'
 
 /** Returns what an order was charged without tax, less its credits without tax. */
 function sumNet(order: OrderRecord): number {
@@ -32,13 +34,16 @@ export class CostBook {
 
   /** Notes the costs of new orders, and then may change or remove a cost in the catalog. */
   advance(): void {
-    const { shop, models, names } = this.#story
+    const {
+      shop,
+      books: { orders: models },
+    } = this.#story
     for (const id of models.keys()) this.#byOrder.getOrInsert(id, new Map(this.#today))
     if (this.#random.chance(0.5)) return
-    const name = this.#random.pick(names)
+    const name = this.#random.pick(goods)
     const amount = this.#random.chance(0.1) ? null : this.#random.below(3_000)
     const variants = [{ id: variantId(name), cost: amount === null ? null : { amount, currency: 'USD' } }]
-    const product = handle(['S', 'M'].includes(name) ? 'shirt' : name)
+    const product = handle(toProduct(name))
     const change = { op: 'merge', handle: product, fields: { variants }, keepsOtherVariants: true } as const
     shop.run({ kind: 'catalog.write', changes: [change], by: 'test' })
     if (amount === null) this.#today.delete(name)
@@ -56,12 +61,12 @@ export class CostBook {
  * Each unit that is out of stock for an order costs what it cost when that order was placed, or else its
  * first cost since. Goodwill lowers the total margin, but by no more than the items' sales.
  */
-export function expectMargins({ shop, models, names }: Story, costs: CostBook): void {
+export function expectMargins({ shop, books: { orders: models } }: Story, costs: CostBook): void {
   const { totals, items } = reportSales(shop.voter.shop)
-  for (const name of names) {
+  for (const name of goods) {
     const gone = [...models]
       .map(([id, model]) => ({
-        units: model.countTaken(name, isOpenStatus(shop.get(id).status)),
+        units: model.countTaken(name),
         cost: costs.find(id, name),
       }))
       .filter(({ units }) => units > 0)
@@ -79,14 +84,14 @@ export function expectMargins({ shop, models, names }: Story, costs: CostBook): 
   )
   if (totals.variantsWithoutCost > 0 || models.size > 1) return
   const [id, { goodwill }] = [...models][0]!
-  const toleranceCents = shop.get(id).history.length
+  const toleranceCents = getRevision(shop.get(id))
   const atRate = (rate: number): number => Math.min(totals.netSales - totals.adjustments, goodwill / rate)
   expect(refunded, 'the goodwill in the margin').toBeGreaterThan(atRate(1.19) - toleranceCents)
   expect(refunded, 'the goodwill in the margin').toBeLessThan(atRate(1.07) + toleranceCents)
 }
 
 /** A report's totals equal the orders' and the dashboard's to the cent, and its rows match the model. */
-export function expectReportLikeOrders({ shop, models, names }: Story): void {
+export function expectReportLikeOrders({ shop, books: { orders: models } }: Story): void {
   const database = shop.voter.shop
   const all = [...models].map(([id, model]) => ({ order: shop.get(id), model }))
   const sales = all.filter(({ order }) => isSale(order.status))
@@ -103,8 +108,8 @@ export function expectReportLikeOrders({ shop, models, names }: Story): void {
     expect(sumBy(rows, (row) => row.netSales!) + totals.adjustments, 'the sum of the rows').toBe(netSales)
 
   // The model does not round, and the ledger rounds once for each change.
-  const toleranceCents = sumBy(all, ({ order }) => order.history.length + all.length)
-  for (const name of names) {
+  const toleranceCents = sumBy(all, ({ order }) => getRevision(order) + all.length)
+  for (const name of goods) {
     const lines = sales.flatMap(({ model }) => model.lines.get(name) ?? [])
     const row = items.find(({ id }) => id === name)!
     // An order that has ended keeps the units that have shipped, unless a credit names them.
@@ -112,8 +117,8 @@ export function expectReportLikeOrders({ shop, models, names }: Story): void {
       ({ order, model }) => model.lines.get(name)?.[isSale(order.status) ? 'units' : 'shipped'] ?? 0,
     )
     expect(row.units, `the units of ${name}`).toBe(sum(kept))
-    const returned = all.flatMap(({ model }) => model.returned).filter((one) => one === name)
-    expect(row.returned, `the returns of ${name}`).toBe(returned.length)
+    const returned = sumBy(all, ({ model }) => model.countCredited(name, 'restocked', 'discarded'))
+    expect(row.returned, `the returns of ${name}`).toBe(returned)
     const net = sumBy(lines, ({ value }) => value) / (name === 'book' ? 1.07 : 1.19)
     // An exchange takes over goodwill that no longer fits its original order. The model lowers the line by
     // it.

@@ -4,7 +4,7 @@ import { opening, paragraph, button, type MailRule } from '#http/core/ui/mail/co
 import type { ShopEvent } from '#node/api.ts'
 import { revealCode } from './codes.ts'
 import type { giftCardsModule } from './node/module.ts'
-import { balancePath, describeCard } from './storefront.ts'
+import { balancePath, describeCard, toCardHref } from './storefront.ts'
 
 /** The e-mail with a card's code. The admin's preview hides the code. */
 export const giftCardMail: MailRule<ShopEvent<typeof giftCardsModule>> = {
@@ -30,7 +30,7 @@ export const giftCardMail: MailRule<ShopEvent<typeof giftCardsModule>> = {
       blocks: [
         { kind: 'panel', blocks: [...greeting.flatMap(paragraph), { kind: 'facts', rows }] },
         ...paragraph(advice),
-        button(i18n.t('giftCard.shop'), shopUrl + i18n.toPath('/')),
+        button(i18n.t('giftCard.shop'), shopUrl + toCardHref(shop, card, i18n.toPath('/'))),
         { kind: 'link', label: i18n.t('giftCard.checkOrPrint'), url: shopUrl + i18n.toPath(balancePath) },
       ],
     }

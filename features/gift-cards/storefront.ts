@@ -2,6 +2,7 @@
 
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
+import { nameCurrency, withCurrency } from '#http/core/currencies.ts'
 import { bestEffort, seeOther, visitors, type Visit } from '#http/core/routes/page.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { coreAssets } from '#http/core/ui/assets/sources.ts'
@@ -42,6 +43,11 @@ export function describeCard({ i18n, branding }: AppContext, card: GiftCard) {
   }
 }
 
+/** Returns a link that opens the shop in a card's currency, because the card pays in no other. */
+export function toCardHref(shop: AppContext, card: GiftCard, path: string): string {
+  return nameCurrency(withCurrency(shop, card.currency), path)
+}
+
 /** Renders a card. `code` is null if it can't be shown any more. */
 function cardHtml(shop: AppContext, card: GiftCard, code: string | null): Html {
   const { i18n } = shop
@@ -76,8 +82,9 @@ const balanceForm = shopperForm({
   async run({ code }, visit) {
     const { shop, shopper } = visit
     const { card } = await findByCode(visit, shopper?.claims.user, code)
-    const shown = cardHtml(shop, requireFound(card, 'no gift card has this code'), code.toUpperCase())
-    return cardsView(shop, shown, textLink('/', shop.i18n.t('giftCard.shop')))
+    const found = requireFound(card, 'no gift card has this code')
+    const shown = cardHtml(shop, found, code.toUpperCase())
+    return cardsView(shop, shown, textLink(toCardHref(shop, found, '/'), shop.i18n.t('giftCard.shop')))
   },
   view: ({ code }, { shop: { i18n }, message }) =>
     narrowView(

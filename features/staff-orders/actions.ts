@@ -23,10 +23,16 @@ export async function withPaymentMethod<Given extends Draft>(
   draft: Given,
 ): Promise<Given> {
   const base = draft.edit ?? draft.exchange
-  const { currency } = base === undefined ? draft : (await node.orders.get(base.order)).order
-  const { paymentMethod = node.payments.listMethods({ total: draft.total, currency })[0] } = draft
+  const { currency, contact } = base === undefined ? draft : (await node.orders.get(base.order)).order
+  // Staff may choose a country that the checkout does not serve, but no currency that its carrier can't collect.
+  const isCollected = (method: PaymentMethod): boolean =>
+    method !== 'on-delivery' || node.payments.canCollect(currency, contact?.country)
+  const { paymentMethod = node.payments.listMethods({ total: draft.total, currency }).find(isCollected) } =
+    draft
   if (paymentMethod !== undefined && !node.payments.listMethods({ currency }).includes(paymentMethod))
     throw invalidField('paymentMethod', 'must be one of GET /api/payment-methods')
+  if (paymentMethod !== undefined && !isCollected(paymentMethod))
+    throw invalidField('paymentMethod', 'is not offered in this currency')
   return { ...draft, paymentMethod }
 }
 

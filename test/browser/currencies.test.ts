@@ -59,6 +59,28 @@ test(
 )
 
 test(
+  'the switches keep the price range and the sorting that were chosen on the page',
+  needs(chromium),
+  async () => {
+    const { port } = await listenLocally((await start()).app)
+    const browser = await launchBrowser()
+    onTestFinished(() => browser.close())
+    const page = await openShop(browser, `http://127.0.0.1:${port}/products?from=11&to=200`)
+    const listTitles = () => page.locator('.card-title').allInnerTexts()
+    await page.selectOption('[name=sort]:not([type=hidden])', '-price')
+    await page.waitForSelector('[data-switch-query*="sort=-price"]')
+    await page.click('.languages a[lang=pl]')
+    await page.waitForSelector('.product-card:has-text("660,99")')
+    expect(await listTitles()).toEqual(['jacket', 'mug'])
+    await page.selectOption('[name=sort]:not([type=hidden])', 'price')
+    await page.waitForSelector('[data-switch-query*="sort=price"]')
+    await page.click('.currencies a:has-text("CHF")')
+    await page.waitForSelector('.product-card:has-text("147,90")')
+    expect(await listTitles()).toEqual(['mug', 'jacket'])
+  },
+)
+
+test(
   'the admin previews prices without scripts, fits a phone in German, and clears a price of another currency',
   needs(chromium),
   async () => {

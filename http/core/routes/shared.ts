@@ -96,7 +96,10 @@ export function sharedPage(path: string, options: SharedPageOptions, handler: Sh
       const view = sharedViews
         .list(shop)
         .reduce((extended, { extend }) => ({ ...extended, ...extend(shop, extended) }), result)
-      const layout = storefrontLayout(shop, undefined, { ...view, href: getPageHref(shop, context) })
+      const layout = storefrontLayout(shop, undefined, {
+        ...view,
+        href: view.href ?? getPageHref(shop, context),
+      })
       return toHtmlRepresentation(shop, pageHtml(shop, view, layout), {
         ...pageHeaders,
         ...headers,

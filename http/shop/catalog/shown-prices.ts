@@ -9,6 +9,7 @@ import type { CartItemView, CartView } from '#node/shop/carts/cart.ts'
 import { giftCardSetting } from '#node/shop/catalog/gift-cards.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { exceedsPriorPrice, type Variant } from '#node/shop/catalog/variant.ts'
+import { nameCardVariant } from '#node/shop/currency/card-names.ts'
 import { isFurther } from '#node/shop/currency/conversion.ts'
 import { findHighestPrice, findLowestPrice, priceVariant } from '#node/shop/currency/prices.ts'
 import { isInEuropeanUnion } from '#node/shop/quotes/european-union.ts'
@@ -17,6 +18,7 @@ import type { AddedTax, ProductQuery } from '#node/shop/search/product-query.ts'
 import { getAmountStep } from '#util/currencies.ts'
 import { dayMs } from '#util/durations.ts'
 import type { Money, InCatalogCurrency, InOrderCurrency } from '#util/money.ts'
+import { getCardNaming } from './titles.ts'
 
 type Node = SharedNode
 
@@ -71,6 +73,7 @@ export function toOfferedProduct(
     const former = compareAtPrice && convert(compareAtPrice)
     return {
       ...variant,
+      ...(isGiftCard && { title: nameCardVariant(variant.title, variant.price.amount, getCardNaming(shop)) }),
       price,
       compareAtPrice: former?.amount === price.amount ? null : former,
       priorPrice: priorPrice && toPrior(priorPrice, sinceMs),

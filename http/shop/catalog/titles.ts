@@ -1,9 +1,11 @@
 /** The texts of products and variants in the shopper's language. */
 
-import type { AppContext } from '#http/core/context.ts'
+import type { AppContext, SharedContext } from '#http/core/context.ts'
+import { getCurrency } from '#http/core/currencies.ts'
 import type { Translator } from '#http/core/ui/i18n/translator.ts'
 import { translateFullTitle } from '#node/shop/catalog/line-title.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
+import { nameCardLine } from '#node/shop/currency/card-names.ts'
 import type { VariantId } from '#util/ids.ts'
 import { toProductContext } from '#util/text-contexts.ts'
 
@@ -23,14 +25,25 @@ export function translateProductTexts({ translate }: Translator, product: Produc
   }
 }
 
+/** Returns how a gift card's amount is written in its name. */
+export function getCardNaming(shop: SharedContext) {
+  return {
+    currency: getCurrency(shop),
+    money: (amount: number, code: string) => shop.i18n.money(amount, code),
+  }
+}
+
 /**
  * Translates the title of a cart's item, which joins the titles of its product and its variant. The title of
  * a deleted variant stays as it is, because its parts are no longer known.
  */
 export function translateItemTitle(
-  { i18n, node, inOwnLanguage }: AppContext,
+  shop: AppContext,
   item: { readonly variant: VariantId; readonly title: string },
 ): string {
-  const product = inOwnLanguage && node.catalog.lines.getForLine(item.variant)
-  return product ? translateFullTitle(i18n.translate, product) : item.title
+  const { i18n, node, inOwnLanguage, currencyCode } = shop
+  const product = (inOwnLanguage ?? currencyCode) ? node.catalog.lines.getForLine(item.variant) : null
+  if (product === null) return item.title
+  const title = inOwnLanguage ? translateFullTitle(i18n.translate, product) : item.title
+  return nameCardLine(title, product, getCardNaming(shop))
 }

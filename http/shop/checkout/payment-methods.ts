@@ -93,9 +93,10 @@ function explainRefusal({ node }: AppContext, method: PaymentMethod | undefined,
   const { currency } = purchase
   if (!node.payments.listMethods({ currency }).includes(method)) return 'is not offered in this currency'
   if (method === 'online') return 'the total is too small or too large for an online payment'
-  return purchase.requiresShipping === false
-    ? 'needs an item that is shipped'
-    : 'is not offered for this country'
+  if (purchase.requiresShipping === false) return 'needs an item that is shipped'
+  return node.payments.canCollect(currency, purchase.country)
+    ? 'is not offered for this country'
+    : 'is not offered in this currency'
 }
 
 /**

@@ -8,16 +8,12 @@ import { sharedEndpoint } from '#http/core/routes/shared.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { storefrontNavigation } from '#http/core/ui/layouts/slots.ts'
 
-/** The parameters of a list that hold amounts, which would mean something else in another currency. */
-const amountParameters = ['minPrice', 'maxPrice', 'from', 'to', 'cursor']
-
 /** Adds a link to the same page in each currency, if the shop has several. */
 export const currencySwitch = storefrontNavigation.fill({
   read(shop, { href = '/' }) {
     if (!hasSeveralCurrencies(shop)) return {}
     const path = href.split('?')[0]!
     const query = new URLSearchParams(href.slice(path.length))
-    for (const name of amountParameters) query.delete(name)
     const current = getCurrency(shop).code
     const links = shop.node.currency.listOffered().map((code) => {
       query.set('currency', code)

@@ -1,10 +1,11 @@
 /** Shows an order to its customer in the language in which it was placed. */
 
 import type { AppContext } from '#http/core/context.ts'
-import { inVisitorCurrency } from '#http/core/currencies.ts'
+import { inVisitorCurrency, withCurrency } from '#http/core/currencies.ts'
 import { inLanguage } from '#http/core/languages.ts'
-import { type PageResult, renderStorefront, type Visit } from '#http/core/routes/page.ts'
+import { type PageResult, renderStorefront, type Visit, getPageHref } from '#http/core/routes/page.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
+import type { View } from '#http/core/ui/layouts/layout.ts'
 import { translateItemTitle } from '#http/shop/catalog/titles.ts'
 import { translateAsSold, withCustomerTitles } from '#node/shop/orders/customer-texts.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
@@ -14,7 +15,7 @@ import type { OrderRecord } from '#node/shop/orders/order.ts'
  * A pending order has not been sold yet, and so has the titles of the cart.
  */
 export function translateOrder(visited: AppContext, order: OrderRecord): OrderRecord {
-  const shop = inLanguage(visited, order.locale)
+  const shop = withCurrency(inLanguage(visited, order.locale), order.currency)
   if (order.status !== 'pending') return withCustomerTitles(order, shop.i18n.translate)
   return { ...order, lines: order.lines.map((line) => ({ ...line, title: translateItemTitle(shop, line) })) }
 }
@@ -33,20 +34,30 @@ export function withSoldTexts(
   }
 }
 
+/** Returns where the switches of language and currency lead from one of an order's pages. */
+function toSwitchHref({ shop, context }: Visit, { reloadHref }: View): string {
+  const href = reloadHref ?? (context.req.method === 'GET' ? getPageHref(shop, context) : null)
+  if (href === null) return '/orders'
+  const url = new URL(href, context.req.url)
+  url.searchParams.set('translated', 'true')
+  return url.pathname + url.search
+}
+
 /**
- * Renders one of an order's pages in the order's language, whichever language its URL has. Because the page
- * exists in only that language, its language switcher leads to the list of orders.
+ * Renders one of an order's pages in the order's language, whichever language its URL has. Only a visitor who
+ * has switched the language on that page gets the language of the URL.
  */
 export async function renderInOrderLanguage(
   visit: Visit,
   { locale }: OrderRecord,
   respond: (visit: Visit) => PageResult,
 ): Promise<Response> {
-  const { shop } = inVisitorCurrency(inLanguage(visit.shop, locale), visit.context)
+  const isChosen = visit.context.req.query('translated') === 'true'
+  const { shop } = inVisitorCurrency(isChosen ? visit.shop : inLanguage(visit.shop, locale), visit.context)
   const localized = { ...visit, shop }
   const result = await respond(localized)
   return await renderStorefront(
     localized,
-    result instanceof Response ? result : { ...result, href: '/orders' },
+    result instanceof Response ? result : { ...result, href: toSwitchHref(visit, result) },
   )
 }

@@ -3,6 +3,7 @@
  * that no caller chooses a rounding.
  */
 
+import { getAmountStep } from '#util/currencies.ts'
 import type { CatalogAmount, OrderAmount } from '#util/money.ts'
 import { isFurther, toRatio, type SellingCurrency } from './conversion.ts'
 
@@ -39,12 +40,23 @@ function convertDown(amount: number, currency: SellingCurrency | undefined): num
   return exact - (exact % 10 ** currency.digits)
 }
 
+/** Returns the nearest amount that can be paid, but zero only for zero. */
+function convertExactly(amount: number, currency: SellingCurrency | undefined): number {
+  if (amount === 0 || !isFurther(currency)) return amount
+  const step = getAmountStep(currency)
+  const [times, per] = getPriceRatio(currency)
+  const divisor = BigInt(step) * per
+  return step * Math.max(1, Number((2n * BigInt(amount) * times + divisor) / (2n * divisor)))
+}
+
 /**
  * Returns the price at which a variant is shown and charged, before any added tax. A gift card holds its price,
- * so it gets a round amount, and no price ending.
+ * so it gets a round amount, and no price ending. A card that is worth less than one unit is not rounded down.
  */
 export function priceVariant({ price, isGiftCard }: Priceable, { currency }: PriceContext): OrderAmount {
-  return isGiftCard ? convertDown(price, currency) : convertUp(price, currency)
+  return isGiftCard
+    ? convertDown(price, currency) || convertExactly(price, currency)
+    : convertUp(price, currency)
 }
 
 /** Returns the price of something that is not a variant, such as shipping. */
@@ -62,7 +74,7 @@ export function toThreshold(amount: CatalogAmount, { currency }: PriceContext): 
 
 /** Returns what a code or a promotion takes off. */
 export function toAmountOff(amount: CatalogAmount, { currency }: PriceContext): OrderAmount {
-  return convertDown(amount, currency)
+  return convertExactly(amount, currency)
 }
 
 /** Returns the highest price of the catalog that is converted to at most `max`, which must not be negative. */

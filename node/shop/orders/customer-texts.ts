@@ -4,6 +4,7 @@
  */
 
 import { translateFullTitle, translateLineTitle } from '#node/shop/catalog/line-title.ts'
+import { nameCardLine } from '#node/shop/currency/card-names.ts'
 import type { AppliedPromotion } from '#node/shop/discounts/discount.ts'
 import { listNamedTaxes } from '#node/shop/quotes/totals.ts'
 import type { Translate } from '#util/text-contexts.ts'
@@ -37,7 +38,9 @@ export function withCustomerTexts(
   for (const { variant: id, title } of lines) {
     if (kept.some((old) => old.variant === id && old.title === title)) continue
     const product = tables.products.getForLine(id)
-    const translated = product ? translateFullTitle(translate, product) : title
+    const translated = product
+      ? nameCardLine(translateFullTitle(translate, product), product, { currency: order.conversion })
+      : title
     texts[toKey(id, title)] ??= truncate(translated, titleLengthMax)
   }
   // Skip a shipping method from an extension, which has a `code`. Its texts are personal data, and an erasure

@@ -16,6 +16,7 @@ import type { SettingValue } from '#node/shop/settings/setting.ts'
 import type { SettingsService } from '#node/shop/settings/settings.ts'
 import { invalidRequest } from '#util/field-errors.ts'
 import type { GatewayDefinition } from './gateway.ts'
+import { usesCurrency } from './local-currencies.ts'
 
 /** The part of `GatewayService` that decides whether an order can be paid online. */
 type Gateways = {
@@ -71,11 +72,22 @@ export class PaymentMethodService {
     return further === null || further.account !== undefined
   }
 
+  /**
+   * Returns whether a currency can be collected on delivery in a country, or in any of the method's countries if
+   * it is undefined. A further currency can be collected only where it is used.
+   */
+  canCollect(currency: string | undefined, country: Purchase['country']): boolean {
+    if (currency === undefined || this.#currencies.findFurther(currency) === null) return true
+    const countries = country === undefined ? this.settings().value.onDelivery.countries : [country ?? '']
+    return countries?.some((one) => usesCurrency(one, currency)) ?? true
+  }
+
   /** Returns the methods that the checkout offers. The first is the default. */
   listMethods({ total, currency, requiresShipping = true, country }: Purchase = {}): PaymentMethod[] {
     const { bankTransfer, onDelivery } = this.settings().value
     const isCharged = this.#gateways.listOffered({ total, currency }).length > 0
-    const isServed = country === undefined || (onDelivery.countries?.includes(country ?? '') ?? true)
+    const isListed = country === undefined || (onDelivery.countries?.includes(country ?? '') ?? true)
+    const isServed = isListed && this.canCollect(currency, country)
     return [
       ...(isCharged ? ['online' as const] : []),
       ...(bankTransfer.enabled && this.#hasAccount(currency) ? ['bank-transfer' as const] : []),

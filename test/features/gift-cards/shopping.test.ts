@@ -227,6 +227,14 @@ describe('paying', () => {
   })
 })
 
+test('a card’s link to the shop opens it in the card’s currency', async () => {
+  const { app } = await startCardShop()
+  await app.node.currency.put(zloty)
+  const { code } = await issue(app, 0, { amount: { amount: 5_000, currency: 'PLN' } })
+  const { text } = await new Shopper(app).post('/gift-card', { code })
+  expect(text).toMatch(/href="\/\?currency=PLN"\s*>Go to the shop/)
+})
+
 describe('guessing', () => {
   test('balance checks and wrong codes share a limit, which right codes don’t use up', async () => {
     const { app } = await startCardShop({

@@ -131,19 +131,26 @@ describe('the language of a new order', () => {
 })
 
 describe('an order’s pages', () => {
-  test('are in its language at every URL, and their switcher leads to the list of orders', async () => {
+  test('are in its language at every URL, until their switcher is used', async () => {
     const { app } = await startShop()
     const { id, token } = await buy(app)
+    const finder = new Shopper(app)
     const pages = [
       await fetchFrom(app, `/orders/${id}`, { token }),
       await fetchFrom(app, `/de/orders/${id}`, { token }),
-      await new Shopper(app).post('/find-order', { number: 'S-000001', email: contact.email }),
+      await finder.post('/find-order', { number: 'S-000001', email: contact.email }),
     ]
     for (const { text } of pages) {
       expect(text).toMatch(/<html lang="fr"[^]*Payez à Loom Bank[^]*Chemise en lin – Petite/)
-      expect(text).toMatch(/hreflang="de"\s+href="\/de\/orders"/)
       expect(text).not.toMatch(originals)
     }
+    const findSwitch = (page: string) =>
+      /hreflang="de"\s+href="(.*?)"/.exec(page)![1]!.replaceAll('&amp;', '&')
+    const switched = [
+      await fetchFrom(app, findSwitch(pages[0]!.text), { token }),
+      await finder.open(findSwitch(pages[2]!.text)),
+    ]
+    for (const { text } of switched) expect(text).toMatch(/<html lang="de"[^]*S-000001/)
   })
 
   test('keep the translated titles after the product was renamed', async () => {

@@ -369,7 +369,8 @@ describe('staff', () => {
   test('refund in the order’s currency', async () => {
     const app = await mailingShop()
     await offerReturns(app)
-    await app.node.currency.put(forints)
+    const account = { holder: 'Loom', iban: 'DE89370400440532013000', bic: '', bank: '' }
+    await app.node.currency.put({ ...forints, account })
     const { ask, states } = await buy(app, { query: '?currency=HUF' })
     const { words, confirm } = await review(app, (await ask([one])).json['id'], 'refund')
     expect(words).toMatch(/Refund total HUF/)

@@ -97,8 +97,8 @@ test('the form asks how an order is paid if its currency lacks the chosen method
     'quantity-0': '1',
     'price-0': '9000',
   }
-  const submit = (paymentMethod: string) =>
-    admin.post('/admin/orders/new', { ...typed, paymentMethod, confirm: '9000' })
+  const submit = (paymentMethod: string, address = {}) =>
+    admin.post('/admin/orders/new', { ...typed, ...address, paymentMethod, confirm: '9000' })
 
   const { status, text } = await submit('bank-transfer')
   expect(status).toBe(400)
@@ -106,7 +106,11 @@ test('the form asks how an order is paid if its currency lacks the chosen method
   expect(readFormFields(text, 'draft')).toMatchObject({ paymentMethod: '' })
   expect((await submit('')).status).toBe(400)
 
-  await submit('on-delivery')
+  expect((await submit('on-delivery')).text, 'nobody collects forints in Germany').toContain(
+    'not offered in this currency',
+  )
+
+  await submit('on-delivery', { country: 'HU', postalCode: '1051' })
   const { items } = app.host.stores.shop.orders.page({ limit: 9 })
   expect(items).toMatchObject([{ currency: 'HUF', paymentMethod: 'on-delivery' }])
 })

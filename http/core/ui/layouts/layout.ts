@@ -17,7 +17,7 @@ export type View = ViewParts & {
   readonly title: string
   readonly body: Html
   readonly status?: number
-  /** Where the language switcher leads. By default, it leads to the requested page. */
+  /** Where the switches of language and currency lead. By default, they lead to the requested page. */
   readonly href?: string
   /**
    * What Back and a reload show, if a form has returned this page. By default, they show the form's page. If

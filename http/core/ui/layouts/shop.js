@@ -127,13 +127,17 @@ async function revalidate({ persisted }) {
 }
 addEventListener('pageshow', (event) => void revalidate(event))
 
-// Keep the chosen variant in another language or currency. htmx puts it into the URL, but not into the header.
+// Keep the chosen variant or filters in another language or currency. htmx puts them into the URL, but not into
+// the header.
 document.addEventListener('click', ({ target }) => {
   const link = target.closest('.site-top a')
+  if (link === null) return
+  const filters = document.querySelector('[data-switch-query]')?.getAttribute('data-switch-query')
+  const query = new URLSearchParams(filters ?? link.search)
+  const currency = new URLSearchParams(link.search).get('currency')
   const variant = new URLSearchParams(location.search).get('variant')
-  if (link === null || variant === null) return
-  const query = new URLSearchParams(link.search)
-  query.set('variant', variant)
+  if (currency !== null) query.set('currency', currency)
+  if (variant !== null) query.set('variant', variant)
   link.search = query.toString()
 })
 

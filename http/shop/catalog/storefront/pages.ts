@@ -3,7 +3,7 @@
 import { html } from 'hono/html'
 import type { z } from 'zod'
 import type { SharedContext } from '#http/core/context.ts'
-import { getCurrency } from '#http/core/currencies.ts'
+import { getCurrency, hasSeveralCurrencies } from '#http/core/currencies.ts'
 import { listLimitDefault, listLimitMax, queryTextLengthMax } from '#http/core/limits.ts'
 import { collectionPath } from '#http/core/paths.ts'
 import { checkQuery } from '#http/core/routes/input.ts'
@@ -34,7 +34,7 @@ import {
 import { productsQuery } from '#http/shop/catalog/schemas.ts'
 import { convertQuery, findAddedTax } from '#http/shop/catalog/shown-prices.ts'
 import type { Collection } from '#node/shop/collections/collection.ts'
-import { priceVariant } from '#node/shop/currency/prices.ts'
+import { priceVariant, findHighestPrice, findLowestPrice } from '#node/shop/currency/prices.ts'
 import {
   optionValuesMax,
   type FacetCount,
@@ -178,17 +178,33 @@ function readListQuery({ shop, query: given, queries }: SharedVisit) {
   ].filter((problem) => problem !== false)
   const query = checkQuery({ ...params, ...options }, productsQuery)
   // A link's bounds are in the currency that it names, or else in the shop's own. So the merchant's link to
-  // gifts under €50 keeps its meaning in every currency. Typed prices are in the currency of the page.
-  // The lower bound is rounded down like a gift card's price, so that a card at that bound stays in the list.
+  // gifts under €50 keeps its meaning in every currency. Typed prices are in the currency of the page. A switch
+  // to another currency or language names the currency that it comes from as `pricesIn`.
+  const own = shop.node.currency.own()
+  const linked = given['currency']?.toUpperCase() === currency.code ? currency : own
+  const source = shop.node.currency.findOffered(given['pricesIn'] ?? '') ?? linked
   for (const name of ['minPrice', 'maxPrice'] as const) {
-    const bound = { price: query[name]!, isGiftCard: name === 'minPrice' }
-    if (given[name] && given['currency']?.toUpperCase() !== currency.code)
-      query[name] = Math.min(priceVariant(bound, { currency }), priceAmountMax)
+    if (!given[name] || source.code === currency.code) continue
+    const price = (name === 'minPrice' ? findLowestPrice : findHighestPrice)(query[name]!, {
+      currency: source,
+    })
+    // The lower bound is rounded down like a gift card's price, so that a card at that bound stays in the list.
+    query[name] = Math.min(
+      priceVariant({ price, isGiftCard: name === 'minPrice' }, { currency }),
+      priceAmountMax,
+    )
   }
   const named = (query.minPrice ?? query.maxPrice) !== undefined &&
     shop.currencyCode && { currency: currency.code }
   const filter: QueryValues = { ...toFilter(query), ...options, ...named }
   return { query, filter, problems }
+}
+
+/** Returns the query with which a list shows the same products in another currency or language. */
+function toSwitchQuery({ shop, query }: SharedVisit, filter: QueryValues): string {
+  const hasBounds = (filter['minPrice'] ?? filter['maxPrice']) !== undefined
+  const pricesIn = hasBounds && hasSeveralCurrencies(shop) ? getCurrency(shop).code : undefined
+  return toQueryString({ ...filter, limit: query['limit'], pricesIn })
 }
 
 /** Returns the catalog's query for a list, which filters and sorts by the prices that the list shows. */
@@ -243,6 +259,7 @@ export function productList(visit: SharedVisit, collection: Collection | null, t
   const cards = products.map(
     (product, index) => html`<li id="product-${index}">${card(shop, product, index < topCardsCount)}</li>`,
   )
+  const switchQuery = toSwitchQuery(visit, filter)
   const isPartial = found.nearest?.fits === 'partial'
   const isEmpty = found.total === 0 && !isPartial
   const results = html`<section class="facets" aria-label="${i18n.t('catalog.filters')}">
@@ -251,7 +268,7 @@ export function productList(visit: SharedVisit, collection: Collection | null, t
     </section>
     ${activeFilters(panel, [...activeOptionFilters(panel, query), ...pathFilters])}
     ${correction !== '' && notice(correction)} ${problems.length > 0 && alert(problems.join(' '))}
-    <div class="results-bar spread">
+    <div class="results-bar spread" data-switch-query="${switchQuery}">
       <span class="nowrap" id="result-count" aria-live="polite"
         >${i18n.t('catalog.count', { count: found.total })}</span
       >
@@ -275,7 +292,7 @@ export function productList(visit: SharedVisit, collection: Collection | null, t
   // Only the first page of results reports a search to the merchant's analytics, so that a search counts once.
   const event = { name: 'search', params: { search_term: q, results: found.total } }
   const tracked = q !== '' && query.cursor === undefined && !isPartial && { snippetData: { event } }
-  const view = { title, q, headers, ...canonical, ...menuPath, ...tracked }
+  const view = { title, q, headers, href: path + switchQuery, ...canonical, ...menuPath, ...tracked }
   return { view, heading, results, products }
 }
 

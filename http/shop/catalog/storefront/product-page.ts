@@ -23,10 +23,11 @@ import {
   productViews,
   productInputs,
 } from '#http/shop/catalog/slots.ts'
-import { translateProductTexts, translateTitle } from '#http/shop/catalog/titles.ts'
+import { translateProductTexts, translateTitle, getCardNaming } from '#http/shop/catalog/titles.ts'
 import { translateVariantTitle } from '#node/shop/catalog/line-title.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { findFormerPrice, singleVariantTitle, type Variant } from '#node/shop/catalog/variant.ts'
+import { nameCardVariant } from '#node/shop/currency/card-names.ts'
 import { parseHandle } from '#util/ids.ts'
 import { toProductContext, toValueContext } from '#util/text-contexts.ts'
 import { card } from './card.ts'
@@ -238,6 +239,20 @@ function relatedProducts(shop: SharedContext, to: Product): Html | '' {
   </section>`
 }
 
+/** Labels the option values that state a gift card's amount with that amount in the shopper's currency. */
+function withCardLabels(shop: SharedContext, stored: Product, chosen: VariantSelection): VariantSelection {
+  if (!stored.isGiftCard || chosen.options === null) return chosen
+  const options = chosen.options.map((option) => ({
+    ...option,
+    values: option.values.map((choice) => {
+      const price = stored.variants.find((one) => one.options[option.name] === choice.value)?.price
+      const label = price && nameCardVariant(choice.value, price.amount, getCardNaming(shop))
+      return label === undefined || label === choice.value ? choice : { ...choice, label }
+    }),
+  }))
+  return { ...chosen, options }
+}
+
 /** Renders a product with the variant that the query selects. */
 export function productPage({ shop, query }: Omit<SharedVisit, 'params'>, stored: Product): View {
   const { i18n } = shop
@@ -264,7 +279,7 @@ export function productPage({ shop, query }: Omit<SharedVisit, 'params'>, stored
         ${vendor && paragraph(filterLink('vendor', vendor), 'vendor breakable')}
         <h1>${title}</h1>
         ${!chosen.isExact && alert(describeSubstitute(i18n, product, variant, query))}
-        ${buyForm(shop, product, { ...chosen, ...promises }, inputs, query['quantity'])}
+        ${buyForm(shop, product, { ...withCardLabels(shop, stored, chosen), ...promises }, inputs, query['quantity'])}
         ${productActions.render(shop, shown)} ${deliveryNotes(promises)}
         <div class="description">${safeDescription(description)}</div>
         ${attributeTable(i18n, product)} ${productBlocks.render(shop, shown)}

@@ -9,6 +9,7 @@ import type { EntryPosition } from '#node/core/log/commands.ts'
 import { formatInstant, type ApplyOutcome } from '#node/core/log/outcome.ts'
 import { succeeded } from '#node/core/module.ts'
 import { fullTitle } from '#node/shop/catalog/product.ts'
+import { nameCardLine } from '#node/shop/currency/card-names.ts'
 import { isFurther } from '#node/shop/currency/conversion.ts'
 import { bySystem, createEntry } from '#node/shop/orders/changes/entries.ts'
 import { storeChange } from '#node/shop/orders/changes/store-change.ts'
@@ -28,9 +29,12 @@ import { getRest, getShownTotal, pickPaymentMethod } from './intent.ts'
 import { checkIntent, listQuotedLines, toCustomer } from './pricing.ts'
 import { listUnpaidItems } from './unpaid-limits.ts'
 
-function lineTitle(tables: OrderRows, line: IntentLine): string {
+function lineTitle(tables: OrderRows, line: IntentLine, code: string): string {
   const info = tables.variants.get(line.variant)
-  return info === null ? line.title : fullTitle(info)
+  if (info === null) return line.title
+  const currency = tables.currency.resolve(code)
+  const product = isFurther(currency) ? tables.products.getForLine(line.variant) : null
+  return nameCardLine(fullTitle(info), product, { currency })
 }
 
 /** Returns the fields that a placed and a refused order take from their intent. */
@@ -43,7 +47,7 @@ function baseRecord(tables: OrderRows, intent: OrderIntent) {
     ...omitUndefined({ locale: intent.terms.locale }),
     lines: intent.lines.map((line) => ({
       ...toReference(tables, line),
-      title: lineTitle(tables, line),
+      title: lineTitle(tables, line, intent.currency),
       quantity: line.quantity,
       unitPrice: line.unitPrice,
     })),

@@ -37,11 +37,22 @@ describe('choosing a currency', () => {
     expect(await open('/pl/products/jacket')).toBe('150,00 €')
   })
 
-  test('the switch keeps the language and the search, and drops the price bounds', async () => {
-    const { text } = await fetchFrom(await start([zloty]), '/pl/products?q=mug&maxPrice=9000&currency=PLN')
-    const links = listLinks(/<nav class="currencies"[^]*?<\/nav>/.exec(text)![0], '/')
-    expect(links).toEqual(['/pl/products?q=mug&currency=EUR', '/pl/products?q=mug&currency=PLN'])
-  })
+  test.for([
+    ['/products?from=11&to=12&sort=price', 'languages', '/pl/'],
+    ['/products?from=11&to=12&sort=price', 'currencies', 'currency=HUF'],
+    ['/pl/products?from=50&to=53&sort=price', 'currencies', 'currency=EUR'],
+    ['/pl/products?minPrice=5000&maxPrice=5299&currency=PLN&sort=price', 'currencies', 'currency=CHF'],
+  ] as const)(
+    'from %s, the link among the %s with %s leads to the same products',
+    async ([path, menu, part]) => {
+      const app = await start()
+      const { text } = await fetchFrom(app, path)
+      const [link] = listLinks(new RegExp(`<nav class="${menu}"[^]*?</nav>`).exec(text)![0], part)
+      expect(link).toContain('sort=price')
+      expect(link!.startsWith('/pl/')).toBe(menu === 'languages' || path.startsWith('/pl/'))
+      expect([text, (await fetchFrom(app, link!)).text].map(listCards)).toEqual([['mug'], ['mug']])
+    },
+  )
 
   test('a shop with one currency has no switch, sets no cookie, and does not vary by cookie', async () => {
     const { text, headers } = await fetchFrom(await start([]), '/products/jacket?currency=EUR')
@@ -230,6 +241,22 @@ describe('the checkout', () => {
     await shopper.send('/checkout', warsaw)
     expect(shopper.path).toMatch(/^\/orders\/o/)
     expect(toText(shopper.text)).toContain('Total PLN 220.00')
+  })
+
+  test('a gift card is named by its amount in the shopper’s currency', async () => {
+    const app = await start()
+    await app.node.settings.update(giftCardSetting, () => ({ isMultiPurpose: true }))
+    const variants = [25, 50].map((euros) => ({ options: { Amount: `€${euros}` }, price: eur(euros * 100) }))
+    const json = { title: 'Card', isGiftCard: true, variants }
+    await fetchFrom(app, '/api/admin/products/card', { method: 'PUT', headers: asAdmin, json })
+    expect(toText((await fetchFrom(app, '/products/card')).text)).toContain('Amount €25 €50')
+    const shopper = new Shopper(app)
+    const page = await shopper.open('/products/card?currency=PLN')
+    expect(toText(page.text)).toContain('Amount PLN 110.00 PLN 220.00')
+    expect(toText((await shopper.send('/cart/items')).text)).toContain('Card – PLN 110.00')
+    await shopper.open('/checkout')
+    await shopper.send('/checkout', warsaw)
+    expect(toText(shopper.text)).toContain('Card – 110.00 PLN')
   })
 
   test.each([true, false])(

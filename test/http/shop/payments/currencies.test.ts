@@ -22,6 +22,7 @@ import { contact, mailingShop, readMails } from '#test/http/shop/mail/mailbox.ts
 import type { OrderId } from '#util/ids.ts'
 
 const main = { holder: 'Loom Street', iban: 'DE89370400440532013000', bic: '', bank: '' }
+const budapest = { ...contact, country: 'HU', region: undefined, postalCode: '1051' }
 const polish = { ...main, iban: 'PL61109010140000071219812874' }
 
 /** Starts a shop with bank transfer. A lamp costs PLN 571.99, and HUF 52,090. Only PLN has an account. */
@@ -38,7 +39,7 @@ async function start(options: ShopOptions = {}, hasDelivery = true) {
     const request = {
       token,
       headers: { 'idempotency-key': randomUUID() },
-      json: { hash: '*', contact, paymentMethod },
+      json: { hash: '*', contact: code === 'HUF' ? budapest : contact, paymentMethod },
     }
     return await fetchFrom(app, `/api/orders?currency=${code}`, request)
   }

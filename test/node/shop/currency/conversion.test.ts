@@ -3,8 +3,15 @@
 import { sum } from 'es-toolkit/math'
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { nameCardVariant } from '#node/shop/currency/card-names.ts'
 import { rateSchema, toBookAmount, toIdentity, type SellingCurrency } from '#node/shop/currency/conversion.ts'
-import { findHighestPrice, findLowestPrice, priceVariant, toThreshold } from '#node/shop/currency/prices.ts'
+import {
+  findHighestPrice,
+  findLowestPrice,
+  priceVariant,
+  toThreshold,
+  toAmountOff,
+} from '#node/shop/currency/prices.ts'
 import { forints, francs, zloty } from '#test/fixtures/currencies.ts'
 import { priceAmountMax } from '#util/money.ts'
 
@@ -52,6 +59,36 @@ test.for([
   [-1, { ...pln, bookRate: '2' }, -1],
 ] as const)('%i is booked, by %o, as %i', ([amount, currency, booked]) => {
   expect(toBookAmount(amount, currency)).toBe(booked)
+})
+
+const gbp = { ...chf, code: 'GBP', rate: '0.85' }
+
+test.for([
+  [100, gbp, 85],
+  [200, gbp, 170],
+  [500, gbp, 425],
+  [100, chf, 98],
+  [500, chf, 490],
+  [1_299, huf, 5_196],
+  [1, { ...gbp, rate: '0.3' }, 1],
+  [150, { ...gbp, code: 'KWD', rate: '0.331', digits: 3 }, 500],
+] as const)('%i off becomes, by %o, %i off', ([amount, currency, converted]) => {
+  expect(toAmountOff(amount, { currency })).toBe(converted)
+})
+
+test('a gift card has a round amount, but is never free', () => {
+  const prices = [5_000, 100].map((price) => priceVariant({ price, isGiftCard: true }, { currency: gbp }))
+  expect(prices).toEqual([4_200, 85])
+})
+
+test.for([
+  ['€50', '42.00 GBP'],
+  ['Birthday / 50,00 Euro', 'Birthday / 42.00 GBP'],
+  ['18th birthday / €50', '18th birthday / 42.00 GBP'],
+  ['Large', 'Large'],
+] as const)('a card of €50 with the name “%s” is sold in pounds as “%s”', ([name, sold]) => {
+  expect(nameCardVariant(name, 5_000, { currency: gbp })).toBe(sold)
+  expect(nameCardVariant(name, 5_000, { currency: undefined })).toBe(name)
 })
 
 test('the shop’s own currency changes no amount', () => {

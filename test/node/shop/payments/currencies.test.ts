@@ -3,7 +3,7 @@
 import { describe, expect, test } from 'vitest'
 import { getLedger } from '#node/shop/orders/ledger/ledger.ts'
 import { initialCheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
-import { forints, zloty } from '#test/fixtures/currencies.ts'
+import { forints, zloty, francs } from '#test/fixtures/currencies.ts'
 import { exportingSettings } from '#test/fixtures/invoices.ts'
 import { connectMollie } from '#test/fixtures/mollie.ts'
 import { errorResponse } from '#test/fixtures/stripe/account.ts'
@@ -200,4 +200,27 @@ describe('a bank transfer in a further currency', () => {
     await addAccount()
     expect(listWays()[0]).toMatchObject({ account, instructions: '' })
   })
+})
+
+test('a further currency is collected on delivery only in the countries that use it', async () => {
+  const { cluster, node } = await new GatewayShop().start()
+  const { currency, payments } = node.api
+  for (const one of [forints, francs]) await cluster.run(currency.put(one))
+  const enable = (more: object) => {
+    const { value } = payments.settings()
+    return cluster.run(
+      payments.configure({ ...value, onDelivery: { ...value.onDelivery, enabled: true, ...more } }, null),
+    )
+  }
+  const listServed = (code: string) =>
+    [undefined, 'DE', 'HU', 'CH', 'LI'].filter((country) =>
+      payments.listMethods({ currency: code, ...(country && { country }) }).includes('on-delivery'),
+    )
+  await enable({})
+  expect(listServed('HUF')).toEqual([undefined, 'HU'])
+  expect(listServed('CHF')).toEqual([undefined, 'CH', 'LI'])
+  expect(listServed(currency.get().code)).toHaveLength(5)
+  await enable({ countries: ['DE', 'LI'] })
+  expect(listServed('HUF')).toEqual([])
+  expect(listServed('CHF')).toEqual([undefined, 'LI'])
 })

@@ -62,10 +62,10 @@ export function toOfferedProduct(
     amount: priceVariant({ price: amount, isGiftCard }, { currency }),
     currency: code,
   })
-  const toPrior = ({ amount }: Variant['price'], sinceMs: number): Money => ({
-    amount: node.currency.findPriorPrice({ price: amount, isGiftCard }, code, sinceMs),
-    currency: code,
-  })
+  const toPrior = ({ amount: price }: Variant['price'], sinceMs: number): Money | undefined => {
+    const amount = node.currency.findPriorPrice({ price, isGiftCard }, code, sinceMs)
+    return amount === null ? undefined : { amount, currency: code }
+  }
   const variants = product.variants.map((variant) => {
     const { compareAtPrice, priorPrice, reducedAt } = variant
     const sinceMs = reducedAt === undefined ? 0 : Date.parse(reducedAt) - 30 * dayMs

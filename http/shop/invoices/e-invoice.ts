@@ -6,7 +6,7 @@
  * element without content is left out (`prune`).
  */
 
-import { sum, sumBy } from 'es-toolkit/math'
+import { clamp, sum, sumBy } from 'es-toolkit/math'
 import { msg } from '#http/core/ui/i18n/admin.ts'
 import { toDay } from '#http/core/ui/i18n/days.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
@@ -68,13 +68,28 @@ export function findEInvoiceProblem(
 }
 
 /**
+ * Returns the net amount that the e-invoice states for a tax rate. The tax must be less than one whole unit away
+ * from that amount times the rate (rules BR-S-09 and BR-CO-17 of EN 16931). A credit's tax is the difference of
+ * two rounded taxes, so it can miss that in a currency without decimals. The tax is what the books have, so the
+ * net amount gives way, and the difference becomes the document's rounding amount (BT-114).
+ */
+function fitNet({ formatVersion = 2, digits }: Source, { rate, net, tax }: TaxLine): number {
+  if (formatVersion < 3 || rate === '0') return net
+  const tolerance = 0.99 * 10 ** digits
+  const toNet = (amount: number): number => (amount * wholePercent) / parsePercent(rate)
+  return clamp(net, Math.ceil(toNet(tax - tolerance)), Math.floor(toNet(tax + tolerance)))
+}
+
+/**
  * Returns the e-invoice lines for one tax rate: the goods, that rate's share of the shipping, and any further
  * amount that a credit note adds or deducts.
  *
  * The lines' net amounts must add up exactly to the rate's net total (rule BR-S-08 of EN 16931). Rounding
  * each line separately could miss that total, so the total is distributed among the lines instead.
  */
-function listItems(source: Source, { rate, net, tax }: TaxLine): Item[] {
+function listItems(source: Source, taxLine: TaxLine): Item[] {
+  const { rate, tax } = taxLine
+  const net = fitNet(source, taxLine)
   const { i18n, lines, shipping, fee, adjustment, pricesIncludeTax } = source
   const toNet = (amount: number): number =>
     pricesIncludeTax ? scale(amount, wholePercent, wholePercent + parsePercent(rate)) : amount
@@ -90,7 +105,8 @@ function listItems(source: Source, { rate, net, tax }: TaxLine): Item[] {
     .map((share) => ({ ...single, ...share, name: i18n.t('sheet.shippingCost', { name: shipping!.name }) }))
   const named = [...goods, ...shares].filter((item) => item.rate === rate)
   const amounts = named.map(({ amount }) => amount)
-  const isItemized = net >= 0 && sum(amounts) === (pricesIncludeTax ? net + tax : net) && sum(amounts) > 0
+  const isItemized =
+    net >= 0 && sum(amounts) === taxLine.net + (pricesIncludeTax ? tax : 0) && sum(amounts) > 0
   const nets = allocate(isItemized ? net : toNet(sum(amounts)), amounts)
   const items: Item[] = named.map((item, index) => ({ ...item, net: nets[index]! }))
   const rest = net - sum(nets)
@@ -316,7 +332,8 @@ function toSettlement(
   const format = (amount: number): string => formatPrice(amount, source.digits)
   const account = source.payment?.account
   const isInvoice = kind === 'invoice'
-  const net = sumBy(taxes, (tax) => tax.net)
+  const net = sumBy(taxes, (line) => fitNet(source, line))
+  const rounding = sumBy(taxes, (line) => line.net) - net
   const due = isInvoice ? source.amountDue : total
   // In France, the due date of a paid invoice is the day of payment (rule BR-FR-CO-09).
   const dueAt = billingMode?.endsWith('2') === true ? source.paidAt : findDueAt(source)
@@ -338,7 +355,7 @@ function toSettlement(
       'ram:CalculatedAmount': format(line.tax),
       'ram:TypeCode': 'VAT',
       'ram:ExemptionReason': line.rate === '0' && formatExemption(i18n, source),
-      'ram:BasisAmount': format(line.net),
+      'ram:BasisAmount': format(fitNet(source, line)),
       'ram:CategoryCode': findCategory(source, line.rate),
       'ram:ExemptionReasonCode': exemptionCodes[findCategory(source, line.rate)],
       'ram:RateApplicablePercent': line.rate,
@@ -355,14 +372,15 @@ function toSettlement(
       'ram:LineTotalAmount': format(net),
       'ram:TaxBasisTotalAmount': format(net),
       'ram:TaxTotalAmount': [
-        { '@_currencyID': currency, '#text': format(total - net) },
+        { '@_currencyID': currency, '#text': format(total - rounding - net) },
         // The tax in the seller's accounting currency (BT-111), which `TaxCurrencyCode` names (BT-6).
         books && {
           '@_currencyID': books.currency,
           '#text': formatPrice(sumTax(books.taxes), books.ownDigits),
         },
       ],
-      'ram:GrandTotalAmount': format(total),
+      'ram:RoundingAmount': rounding !== 0 && format(rounding),
+      'ram:GrandTotalAmount': format(total - rounding),
       'ram:TotalPrepaidAmount': format(total - due),
       'ram:DuePayableAmount': format(due),
     },

@@ -74,15 +74,21 @@ function* findErrors({ currency }: CurrencyRows, changed: FurtherCurrency): Gene
  * Returns the earlier rules of a currency whose rule becomes `next` at the instant `at`.
  *
  * A prior price is the lowest result of the rules from some instant until now. So a rule is dropped once a
- * later rule has the same ending and no higher rate. If too many remain, the oldest stands in for its
- * successor, which errs in the shopper's favor.
+ * later rule has the same ending and no higher rate. If too many remain, the oldest two are merged, and
+ * no prior price that depends on them is known any more.
  */
 function addPastRule(before: FurtherCurrency, next: PriceRule, at: string): FurtherCurrency['pastRules'] {
-  const kept = [...before.pastRules, { ...priceRuleSchema.parse(before), until: at }].filter(
+  const rules: FurtherCurrency['pastRules'] = [
+    ...before.pastRules,
+    { ...priceRuleSchema.parse(before), until: at },
+  ]
+  const kept = rules.filter(
     ({ rate, step, less }) =>
       step !== next.step || less !== next.less || parseRate(rate) < parseRate(next.rate),
   )
-  return kept.length > pastRulesMax ? kept.toSpliced(0, 2, { ...kept[0]!, until: kept[1]!.until }) : kept
+  return kept.length > pastRulesMax
+    ? kept.toSpliced(0, 2, { ...kept[0]!, until: kept[1]!.until, isMerged: true })
+    : kept
 }
 
 function refuse(errors: readonly FieldError[]) {

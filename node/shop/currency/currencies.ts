@@ -4,12 +4,12 @@ import type { SettingsService } from '#node/shop/settings/settings.ts'
 import type { Currency } from '#util/currencies.ts'
 import { notFound } from '#util/errors.ts'
 import { requireValid, toFieldErrors } from '#util/field-errors.ts'
-import { currencySchema, type OrderAmount } from '#util/money.ts'
+import { currencySchema } from '#util/money.ts'
 import { trackReads } from '#util/read-set.ts'
 import { currencyChangeSchema, deleteCurrency, putCurrency, type CurrencyChange } from './commands.ts'
 import { toIdentity, type SellingCurrency } from './conversion.ts'
 import type { CurrencyRows } from './currency-table.ts'
-import { priceVariant, type Priceable } from './prices.ts'
+import { type Priceable, findPriorPrice } from './prices.ts'
 
 /**
  * Creates the service that reads the shop's currencies from the local replica, and changes them through the
@@ -55,15 +55,9 @@ export function createCurrencyService(
     findDefault: track(
       (locale: string) => (listEnabled().find(({ languages }) => languages.includes(locale)) ?? get()).code,
     ),
-    /** Returns the lowest price to which any rule of a currency has converted a variant's price since `sinceMs`. */
-    findPriorPrice(variant: Priceable, code: string, sinceMs: number): OrderAmount {
-      const currency = resolve(code)
-      const since = formatInstant(sinceMs)
-      const past = findFurther(code)?.pastRules.filter(({ until }) => until > since) ?? []
-      return Math.min(
-        ...[currency, ...past].map((rule) => priceVariant(variant, { currency: { ...currency, ...rule } })),
-      )
-    },
+    /** Like the function `findPriorPrice`, for a further currency of the shop. */
+    findPriorPrice: (variant: Priceable, code: string, sinceMs: number) =>
+      findPriorPrice(variant, resolve(code), findFurther(code)?.pastRules ?? [], formatInstant(sinceMs)),
     /**
      * Adds or changes a further currency. `revision` is a precondition, and 0 requires a new currency. A rate
      * that differs from the last one by more than a fifth needs `isConfirmed`.

@@ -8,8 +8,8 @@ import { priceRuleSchema, rateSchema, type PriceRule } from './conversion.ts'
 
 /** The most further currencies, including those that are switched off. */
 export const furtherCurrenciesMax = 10
-/** The most earlier rules that are kept for one currency. */
-export const pastRulesMax = 60
+/** The most earlier rules that are kept for one currency: over three years of a rate that rises every day. */
+export const pastRulesMax = 1_200
 
 /** The fields of a further currency that staff set. */
 export const currencyFieldsSchema = priceRuleSchema.extend({
@@ -24,8 +24,8 @@ export const currencyFieldsSchema = priceRuleSchema.extend({
 /** The fields of a further currency that staff set. */
 export type CurrencyFields = z.infer<typeof currencyFieldsSchema>
 
-/** A price rule that applied until an instant. */
-type PastRule = PriceRule & { readonly until: string }
+/** A price rule that applied until an instant. With `isMerged`, other rules before that instant are forgotten. */
+type PastRule = PriceRule & { readonly until: string; readonly isMerged?: true }
 
 /** A further currency, as it is stored. */
 export type FurtherCurrency = Currency &

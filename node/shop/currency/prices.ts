@@ -3,9 +3,11 @@
  * that no caller chooses a rounding.
  */
 
+import { uniqBy } from 'es-toolkit/array'
 import { getAmountStep } from '#util/currencies.ts'
 import type { CatalogAmount, OrderAmount } from '#util/money.ts'
 import { isFurther, toRatio, type SellingCurrency } from './conversion.ts'
+import type { FurtherCurrency } from './further.ts'
 
 /** What a price depends on besides its variant. Without a currency, it is in the shop's own. */
 export type PriceContext = { readonly currency?: SellingCurrency | undefined }
@@ -57,6 +59,23 @@ export function priceVariant({ price, isGiftCard }: Priceable, { currency }: Pri
   return isGiftCard
     ? convertDown(price, currency) || convertExactly(price, currency)
     : convertUp(price, currency)
+}
+
+/**
+ * Returns the lowest price that a variant has had under any rule of a currency since an instant, or null if
+ * those rules are no longer known.
+ */
+export function findPriorPrice(
+  variant: Priceable,
+  currency: SellingCurrency,
+  pastRules: FurtherCurrency['pastRules'],
+  since: string,
+): OrderAmount | null {
+  const past = pastRules.filter(({ until }) => until > since)
+  if (past[0]?.isMerged) return null
+  // The rates of the rules with one ending ascend, so only the first of them can be the lowest.
+  const rules = [currency, ...uniqBy(past, ({ step, less }) => `${step} ${less}`)]
+  return Math.min(...rules.map((rule) => priceVariant(variant, { currency: { ...currency, ...rule } })))
 }
 
 /** Returns the price of something that is not a variant, such as shipping. */

@@ -32,7 +32,7 @@ export const itemsSchema = z.object({
       backordered: z.int().optional(),
       /** Set for the one free unit that a promotion has added. */
       isGift: z.literal(true).optional(),
-      /** For a gift: its price when it was ordered, in the shop's own currency. */
+      /** For a free line, such as a gift: its price when it was ordered, in the shop's own currency. */
       catalogPrice: (z.int() as z.ZodType<CatalogAmount, number>).optional(),
       /** For a pre-order: the release date that was promised. */
       releaseDate: text().optional(),

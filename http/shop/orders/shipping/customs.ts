@@ -6,10 +6,12 @@ import { formatPrice } from '#http/core/ui/i18n/price.ts'
 import { territories } from '#http/shop/quotes/admin/eu-vat.ts'
 import { priceVariant } from '#node/shop/currency/prices.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
-import type { OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderRecord, OrderLine } from '#node/shop/orders/order.ts'
 import { countUnshipped } from '#node/shop/orders/shipments/fulfillment.ts'
 import { getHome } from '#node/shop/quotes/checkout-settings.ts'
 import { findState } from '#node/shop/quotes/eu-sales.ts'
+import { parsePercent, scale, wholePercent } from '#node/shop/quotes/rounding.ts'
+import { findTax } from '#node/shop/quotes/tax.ts'
 import { allocateTaxes } from '#node/shop/quotes/totals.ts'
 import { getCurrentSku } from './ready.ts'
 
@@ -27,9 +29,29 @@ export function needsCustoms({ node }: AppContext, { contact = {} }: OrderRecord
 }
 
 /**
+ * Returns what a unit of a free line would have cost in its order, without tax. `rate` is the line's tax rate.
+ * A line without any stored price has that of today's catalog.
+ */
+function valueFreeUnit({ node }: AppContext, order: OrderRecord, line: OrderLine, rate: string): number {
+  const { quote } = getCurrent(order)
+  const variant = node.catalog.lines.getForLine(line.variant)?.variants[0]
+  const listed = { price: line.catalogPrice ?? variant?.price.amount ?? 0, isGiftCard: false }
+  const price = line.unitPrice || priceVariant(listed, { currency: order.conversion })
+  if (!quote.pricesIncludeTax) return price
+  // A price of the catalog still has the shop's own tax where the order's prices have lost it.
+  const deducts =
+    quote.isHomeTaxDeducted ??
+    quote.isBuyerExempt ??
+    findTax(node.quotes.taxRules(), order.contact ?? {}).rates.get(null)?.deductsHomeTax
+  const hasHomeTax = rate === '0' && line.unitPrice === 0 && deducts && variant?.taxable !== false
+  const included = hasHomeTax ? node.quotes.homeTaxRate(variant?.taxClass ?? null) : rate
+  return scale(price, wholePercent, wholePercent + parsePercent(included), quote.amountStep)
+}
+
+/**
  * Returns the items of an order's next parcel. `value` is that of all their units, in the order's currency:
  * what the customer pays for them after discounts, without tax. Customs accept no value of 0, so a free item
- * has its price. A gift from before feature level 4 has no value.
+ * has its price without tax.
  */
 export function listCustomsItems(shop: AppContext, order: OrderRecord) {
   const { lines, quote } = getCurrent(order)
@@ -38,12 +60,10 @@ export function listCustomsItems(shop: AppContext, order: OrderRecord) {
   return lines.flatMap((line, index) => {
     const quantity = unshipped[line.line]!
     if (quantity === 0) return []
-    const { amount, discount } = quote.lines[index]!
+    const { amount, discount, rate } = quote.lines[index]!
     const paid = amount - discount - (quote.pricesIncludeTax ? taxes[index]! : 0)
-    const price =
-      line.unitPrice ||
-      priceVariant({ price: line.catalogPrice ?? 0, isGiftCard: false }, { currency: order.conversion })
-    const value = Math.round((paid * quantity) / line.quantity) || price * quantity
+    const value =
+      Math.round((paid * quantity) / line.quantity) || valueFreeUnit(shop, order, line, rate) * quantity
     const { customsCode, originCountry, weightGrams } =
       shop.node.catalog.lines.getForLine(line.variant)?.variants[0] ?? {}
     const { digits } = order.conversion ?? shop.node.catalog.currency()

@@ -36,10 +36,10 @@ export function withBackorders({ availability }: OfferRows, lines: readonly Orde
   })
 }
 
-/** Returns a line with its `releaseDate` if it is a pre-order, and its `catalogPrice` if it is a gift. */
+/** Returns a line with its `releaseDate` if it is a pre-order, and its `catalogPrice` if it is free. */
 function withCatalogFacts(tables: OfferRows, line: OrderLine, today: string): OrderLine {
   const releaseDate = findRelease(tables.pricing.releaseDate(line.variant), () => today)
-  const catalogPrice = line.isGift && tables.variants.get(line.variant)?.price
+  const catalogPrice = (line.unitPrice === 0 && tables.variants.get(line.variant)?.price) || undefined
   const isAdded = releaseDate ?? catalogPrice
   return isAdded ? { ...line, ...omitUndefined({ releaseDate, catalogPrice }) } : line
 }

@@ -86,6 +86,34 @@ const screws: Invoice = {
   amountDue: 6_660,
 }
 
+/** Credit notes for one of several items. Their taxes are 1.06 below and 1.07 above 19% of their net amounts. */
+const forintCredits = [
+  { rate: '19', net: 3_774, tax: 716 },
+  { rate: '19', net: 3_747, tax: 713 },
+].map((line) => {
+  const total = line.net + line.tax
+  const lines = [{ title: 'Mug', sku: null, quantity: 1, unitPrice: total, amount: total, rate: '19' }]
+  const note = { ...reassignment, formatVersion: 3 as const, lines, adjustment: 0, taxes: [line], total }
+  return inCurrency(note, 'HUF', 0, '390')
+})
+
+test('a tax that is a whole unit off keeps its amount, and the net amount gives way to a rounding amount', () => {
+  const names = 'BasisAmount CalculatedAmount RoundingAmount GrandTotalAmount DuePayableAmount'.split(' ')
+  const read = (invoice: Invoice) =>
+    names.map((name) => new RegExp(`<ram:${name}>([^<]*)`).exec(formatXml(invoice))?.[1])
+  expect(forintCredits.map(read)).toEqual([
+    ['3773', '716', '1', '4489', '4490'],
+    ['3748', '713', '-1', '4461', '4460'],
+  ])
+  expect(read({ ...forintCredits[0]!, formatVersion: 2 }), 'issued XML stays').toEqual([
+    '3774',
+    '716',
+    undefined,
+    '4490',
+    '4490',
+  ])
+})
+
 test('only a document with `hasExactPrices` has a price for a base quantity, so issued XML stays as it is', () => {
   expect(formatXml(screws)).toMatch(/>83\.95<\/ram:ChargeAmount>\s*<ram:BasisQuantity unitCode="C62">999</)
   expect(formatXml({ ...screws, hasExactPrices: undefined })).toMatch(/>0\.0840<\/ram:ChargeAmount>\s*<\//)
@@ -324,6 +352,7 @@ test(
       reassignment,
       screws,
       detailed,
+      ...forintCredits,
       ...euSales,
       ...(await issueRandomDocuments(100, seed)),
       ...[

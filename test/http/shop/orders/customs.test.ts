@@ -14,10 +14,10 @@ type Row = Record<string, string>
 const zurich = { country: 'CH', postalCode: '8001' }
 
 /** Starts a shop in Germany, whose shirt of $49 has customs data, and whose lamp has none. */
-async function start() {
+async function start(swiss = taxRate('CH', '8.1')) {
   const app = await mailingShop()
   const shippingRates = [shippingRate('Post', 500, { countries: ['*'] })]
-  const taxRates = [taxRate('DE', '19'), taxRate('CH', '8.1')]
+  const taxRates = [taxRate('DE', '19'), swiss]
   await configure(app.node, { country: 'DE', region: null, pricesIncludeTax: true, shippingRates, taxRates })
   const call = (path: string, more: object = {}) =>
     fetchFrom(app, `/api/admin/${path}`, { headers: asAdmin, ...more })
@@ -108,8 +108,8 @@ test('a gift has the price that it had when it was ordered, in the order’s cur
   const id = await place(zurich, { LAMP: 1 }, {}, '?currency=CHF')
   await app.node.currency.put({ ...francs, rate: '1.1' })
   const readGift = async () => (await read()).filter((row) => row['Item SKU'] === 'SHIRT-S')
-  // 49.00 × 0.98 = 48.02, and the next price that ends in .90 is 48.90.
-  const gift = [{ Currency: 'CHF', 'Item total value': '48.90' }]
+  // 49.00 × 0.98 = 48.02, and the next price that ends in .90 is 48.90. That is 45.24 without 8.1% tax.
+  const gift = [{ Currency: 'CHF', 'Item total value': '45.24' }]
   expect(await readGift()).toMatchObject(gift)
   await setShirt({ price: { amount: 9_900, currency: 'USD' } })
   const headers = { ...asAdmin, 'if-match': (await call(`orders/${id}`)).headers.get('etag') }
@@ -126,4 +126,30 @@ test('a gift has the price that it had when it was ordered, in the order’s cur
   }
   expect((await call(`orders/${id}/lines`, edit)).status).toBe(200)
   expect(await readGift()).toMatchObject(gift)
+})
+
+test.for([
+  ['the shop’s tax is deducted', taxRate('CH', '0', { deductsHomeTax: true }), '41.18'],
+  ['the destination’s tax is charged', taxRate('CH', '8.1'), '45.33'],
+  ['the price stays without any tax', taxRate('CH', '0'), '49.00'],
+] as const)('a free item has the value of a bought one if %s', async ([, swiss, value]) => {
+  const { app, call, setShirt, place, read } = await start(swiss)
+  await putCode(app.node, 'FREE', { value: { type: 'percent', percent: '100' } })
+  await place(zurich, { 'SHIRT-S': 1 }, { discountCode: 'FREE' })
+  const [shirt] = app.node.catalog.variantsBySku('SHIRT-S' as Sku, 1)
+  await putCode(app.node, 'GIFT', {
+    isAutomatic: true,
+    title: 'Gift',
+    value: { type: 'gift', variant: shirt!.id },
+  })
+  await place(zurich, { 'SHIRT-S': 1 })
+  const contact = { name: 'Ada', address: 'Seestrasse 12', city: 'Ort', ...zurich }
+  const lines = [{ sku: 'SHIRT-S', quantity: 1, unitPrice: { amount: 0, currency: 'USD' } }]
+  const headers = { ...asAdmin, 'idempotency-key': 'replacement' }
+  const created = await call('orders', { headers, json: { contact, lines, paymentMethod: 'on-delivery' } })
+  expect(created.status, created.text).toBe(201)
+  await setShirt({ price: { amount: 9_900, currency: 'USD' } })
+  expect(await read()).toMatchObject(
+    Array.from({ length: 4 }, () => ({ 'Item total value': value, Warning: '' })),
+  )
 })

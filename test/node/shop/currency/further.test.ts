@@ -2,10 +2,12 @@
 
 import { describe, expect, test } from 'vitest'
 import { pastRulesMax } from '#node/shop/currency/further.ts'
+import { findPriorPrice } from '#node/shop/currency/prices.ts'
 import { francs, zloty } from '#test/fixtures/currencies.ts'
 import { CurrencyShop } from '#test/fixtures/currency-shop.ts'
 import { startCluster } from '#test/fixtures/simulated-cluster.ts'
 import type { Host } from '#test/sim/machines/host.ts'
+import { dayMs } from '#util/durations.ts'
 import { ReadSet } from '#util/read-set.ts'
 
 const find = ({ voter }: CurrencyShop, code = 'PLN') => voter.shop.currency.findFurther(code)
@@ -74,13 +76,36 @@ test('only a currency without orders can be deleted', () => {
   expect(find(shop, 'CHF')).toBeNull()
 })
 
-test('only the earlier rules that can decide a prior price are kept, and the lowest survives the limit', () => {
+test('only the earlier rules that can decide a prior price are kept, and none stands in for another', () => {
   const shop = new CurrencyShop()
   for (const rate of ['4.5', '4.6', '4.45']) shop.putCurrency({ code: 'PLN', rate })
   expect(find(shop)?.pastRules).toMatchObject([{ rate: '4.4' }])
-  for (let count = 1; count < 100; count += 1) shop.putCurrency({ code: 'PLN', rate: `4.5${1_000 + count}1` })
+  const findPrior = (since: string) =>
+    findPriorPrice(
+      { price: 15_000, isGiftCard: false },
+      { ...find(shop)!, ownDigits: 2 },
+      find(shop)!.pastRules,
+      since,
+    )
+  let rises = 0
+  const rise = (count: number) => {
+    for (const last = rises + count; rises < last; rises += 1)
+      shop.putCurrency({ code: 'PLN', rate: `4.5${1_000 + rises}1` })
+  }
+  rise(140)
+  expect(find(shop)?.pastRules).toHaveLength(141)
+  expect(findPrior('2000')).toBe(66_099)
+  rise(pastRulesMax - 140)
   expect(find(shop)?.pastRules).toHaveLength(pastRulesMax)
-  expect(find(shop)?.pastRules[0]?.rate).toBe('4.4')
+  expect(findPrior('2000')).toBeNull()
+})
+
+test('a prior price has the rate of the first day that counts, if the rate has risen every day since', () => {
+  const toInstant = (day: number) => new Date(day * dayMs).toISOString()
+  const toRule = (day: number) => ({ rate: String((200 + day) / 10), step: 1, less: 0 })
+  const past = Array.from({ length: 140 }, (_, day) => ({ ...toRule(day), until: toInstant(day + 1) }))
+  const lira = { code: 'TRY', ...toRule(140), bookRate: '34', digits: 2, ownDigits: 2 }
+  expect(findPriorPrice({ price: 10_000, isGiftCard: false }, lira, past, toInstant(70))).toBe(270_000)
 })
 
 test('a rate reaches non-voters, changes no product, and outdates only what has read that currency', async () => {

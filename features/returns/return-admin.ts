@@ -64,7 +64,9 @@ export const returnPrefill = prefills.fill({
     if (query['revision'] !== formatRevision(shop, order)) return {}
     const one = (await listOfOrder(shop, order)).find((item) => item.id === query['return'])
     const lines = one?.return && one.resolvedAt === null ? listFields(order, one)[form] : []
-    return Object.assign({}, ...lines) as FormValues
+    // A primary of the previous release would refuse a change that names its return.
+    const isNamed = lines.length > 0 && shop.node.supports({ level: 5 })
+    return Object.assign(isNamed ? { settles: one!.id } : {}, ...lines) as FormValues
   },
 })
 

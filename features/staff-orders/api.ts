@@ -29,6 +29,7 @@ import {
   orderChangeSpec,
   orderResponse,
   pathOrder,
+  settlesField,
 } from '#http/shop/orders/schemas.ts'
 import {
   orderHeaders,
@@ -127,6 +128,7 @@ const exchangeBody = requestObject('NewExchange', {
       '`true` if they have arrived, and go into stock now. `false` if they never go into stock. ' +
         'By default, the order awaits their return',
     ),
+  settles: settlesField,
   ...draftFields,
   lines: continuingLines.describe('The new items. Each continues the returned `line`, as in an edit'),
   paymentMethod: orderBody.shape.paymentMethod,
@@ -271,8 +273,8 @@ export const staffOrderRoutes = [
     body: exchangeBody,
     ...createResponses,
     handler: (request) => {
-      const { returns, restock, lines, ...body } = request.body
-      const exchange = { ...readBase(request), lines: returns, restock }
+      const { returns, restock, settles, lines, ...body } = request.body
+      const exchange = { ...readBase(request), lines: returns, restock, settles }
       return create(request, { ...body, lines: toLines(request.shop, lines), exchange }, request.query.dryRun)
     },
   }),

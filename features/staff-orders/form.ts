@@ -300,7 +300,12 @@ export function readDraftForm(shop: AppContext, { kind, order }: Task, typed: Fo
       quantity: read(inputs.returned('', lineQuantityMax), `returned-${line}`) ?? 0,
     }))
     .filter(({ quantity }) => quantity > 0)
-  const exchange = { ...base, lines: returned, restock: readRestock(typed, order, returned) }
+  const exchange = {
+    ...base,
+    lines: returned,
+    restock: readRestock(typed, order, returned),
+    settles: typed['settles'] || undefined,
+  }
   const target =
     kind === 'edit' ? { edit: base, ignorePacking: typed['ignorePacking'] === 'true' } : { exchange }
   return { draft: { ...draft, ...target }, currency, rows, errors, customerErrors: {}, addressErrors: {} }

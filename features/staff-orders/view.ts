@@ -387,7 +387,7 @@ export async function draftView(page: DraftPage): Promise<View> {
     <h1>${title}</h1>
     ${alert(message)}
     <form class="draft" method="post" autocomplete="off" novalidate data-unsaved="${String(page.isUnsaved)}">
-      ${hidden({ key: form.typed['key'], revision: form.typed['revision'] })}
+      ${hidden({ key: form.typed['key'], revision: form.typed['revision'], settles: form.typed['settles'] })}
       <button class="visually-hidden" tabindex="-1" aria-hidden="true">${t('Update summary')}</button>
       <div id="draft" class="columns">
         <div>

@@ -96,7 +96,7 @@ describe('orders with unfinished business', needs(chromium), () => {
     await expectText(page, 'To ship it anyway, open the order')
     await page.goto('/admin')
     await page.click('.problems a[href*=undeliverable]')
-    await inspect(page, 'undeliverable-list', 'Undeliverable', 'Album')
+    await inspect(page, 'undeliverable-list', 'Download deleted', 'Album')
     expect(await page.locator('[name^="pick."]').count()).toBe(1)
     await page.click(`a[href*="${id}"]`)
     await inspect(page, 'undeliverable-order', 'Album can’t be delivered')

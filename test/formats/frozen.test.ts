@@ -51,6 +51,11 @@ const agreedChanges = new Set([
     'invoices response.properties.items.items',
     'invoices-of-buyer response.properties.items.items',
   ].flatMap((invoice) => ['const', 'enum'].map((key) => `${invoice}.properties.formatVersion.${key}`)),
+  // Only an order in a cluster at feature level 5 has the holds `inconsistent` and `ended-early`.
+  ...['order-place response.properties.order', 'pending-orders response.properties.orders.items'].flatMap(
+    (order) => [8, 9].map((index) => `${order}.properties.holds.items.enum.${index}`),
+  ),
+  ...[6, 7].map((index) => `order.release-hold.body.properties.hold.enum.${index}`),
   // Zod now names the format differently. Its patterns are the same.
   'checkout.configure.body.properties.settings.properties.taxRates.items.properties.firstDay.format',
 ])

@@ -85,6 +85,13 @@ export class GiftCardTable extends PublishingTable<typeof giftCardEventTypes> {
     return this.connection.number(sql, card)
   }
 
+  /** Returns what an order's payments, refunds and voids have added to a card at the instant `at`. */
+  sumOfOrder(card: OrderId, order: OrderId, at: string): number {
+    const sql = `SELECT sum(json ->> '$.amount') FROM gift_card_movements WHERE card = ? AND json ->> '$.order' = ?
+      AND json ->> '$.at' = ? AND json ->> '$.reason' IN ('spent', 'returned', 'credited', 'voided')`
+    return this.connection.number(sql, card, order, at)
+  }
+
   /** Returns the orders that the cards of a purchase have paid. */
   listPaidOrders(purchase: OrderId): OrderId[] {
     const sql = `SELECT movements.json ->> '$.order' AS paid

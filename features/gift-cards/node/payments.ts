@@ -13,12 +13,17 @@ import { update } from '#node/shop/orders/changes/related-orders.ts'
 import { resultByReference } from '#node/shop/orders/commands.ts'
 import type { GiftCardHooks } from '#node/shop/orders/gift-card-hooks.ts'
 import { getAmountToPay } from '#node/shop/orders/ledger/due.ts'
-import { findLatest, getLatest } from '#node/shop/orders/ledger/events.ts'
+import { findLatest, getLatest, listEventsOf } from '#node/shop/orders/ledger/events.ts'
 import { listRelated, splitRefund } from '#node/shop/orders/ledger/exchanges.ts'
 import { isCardPurchase } from '#node/shop/orders/ledger/gift-cards.ts'
 import { getRevision } from '#node/shop/orders/ledger/history.ts'
 import { putInReview } from '#node/shop/orders/ledger/holds.ts'
-import { changesMax, tooManyChanges, withEntry } from '#node/shop/orders/ledger/state-machine.ts'
+import {
+  changesMax,
+  tooManyChanges,
+  withEntry,
+  countChanges,
+} from '#node/shop/orders/ledger/state-machine.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { CardShare } from '#node/shop/orders/parts.ts'
 import { getSpendable, issue, spend } from './cards.ts'
@@ -128,9 +133,27 @@ function book(rows: GiftCardRows, order: OrderRecord, { atMs, index }: EntryPosi
   if (kind === 'refunded') rows.currency.markOwed(currency, index)
 }
 
+/** Returns whether the cards in an order's latest change have moved by exactly their shares. */
+function hasBookedShares({ giftCards }: GiftCardRows, order: OrderRecord): boolean {
+  const { at } = getLatest(order)
+  const events = listEventsOf(order, 'paid', 'refunded', 'refund-voided').filter((event) => event.at === at)
+  const sums = new Map<CardShare['id'], number>()
+  for (const { kind, giftCards: shares = [] } of events)
+    for (const { id, amount } of shares)
+      sums.set(id, (sums.get(id) ?? 0) + (kind === 'refunded' ? amount : -amount))
+  return sums.entries().every(([id, sum]) => giftCards.sumOfOrder(id, order.id, at) === sum)
+}
+
 /** Returns the hooks through which orders reach the cards. */
 export function createHooks(rows: GiftCardRows): GiftCardHooks {
   return {
+    assertions: [
+      {
+        name: 'the cards’ movements equal the order’s shares',
+        isAffected: (event) => 'giftCards' in event,
+        holds: (order) => hasBookedShares(rows, order),
+      },
+    ],
     checkPayment: (payments, currency) => checkPayment(rows, payments, currency),
     isInReview: (shares) => isInReview(rows, shares),
     nameStoreCredit: (order) => toCardId(order.id, getRevision(order)),
@@ -168,7 +191,7 @@ export const payOrder = command('gift-card.pay', {
     const outdated = checkRevision(before, body.revision)
     if (outdated !== null) return outdated
     if (isCardPurchase(before)) return reject({ problem: 'a gift card can’t pay for gift cards' }, before)
-    if (getRevision(before) >= changesMax) return reject({ problem: tooManyChanges }, before)
+    if (countChanges(before) >= changesMax) return reject({ problem: tooManyChanges }, before)
     const max = getAmountToPay(before)
     const balance = getSpendable(rows, rows.giftCards.find(body.hash), before.currency)
     const { hash, amount = allocate([balance], max, body.restMin)[0]! } = body

@@ -2,12 +2,15 @@ import { z } from 'zod'
 import { command } from '#node/core/log/commands.ts'
 import { parseInstant, failed, formatInstant, succeeded } from '#node/core/log/outcome.ts'
 import { updateHold } from '#node/shop/orders/changes/marks.ts'
+import { getRevision } from '#node/shop/orders/ledger/history.ts'
 import { isPaidOrShipped } from '#node/shop/orders/ledger/lifecycle.ts'
 import { findShippedAt, listShipments } from '#node/shop/orders/shipments/shipments.ts'
 import { named } from '#util/audit.ts'
 import { dayMs, hourMs } from '#util/durations.ts'
 import { orderIdSchema, text, userIdSchema } from '#util/id-schemas.ts'
 import type { LogIndex, OrderId } from '#util/ids.ts'
+import { withValues } from '#util/message.ts'
+import { recordInOrder } from './order-link.ts'
 import { countUnrequested, findPeriodEndMs, listUnsettled } from './returns.ts'
 import { linkedMax, statementSchema, withdrawalIdSchema, type Withdrawal } from './withdrawal.ts'
 import type { WithdrawalRows } from './withdrawals-table.ts'
@@ -132,6 +135,9 @@ function reopenReturn({ withdrawals, orders }: WithdrawalRows, resolved: Withdra
   return { ...resolved, statement: statement && { ...statement, reply: undefined }, return: { items } }
 }
 
+/** The revision of an order from which its returns can't be reopened. That stops a client that is stuck in a loop. */
+const reopenedRevisionMax = 400
+
 /** Resolves or reopens a withdrawal, or assigns its order. Absent fields stay as they are. */
 export const updateWithdrawal = command('withdrawal.update', {
   level: 1,
@@ -141,7 +147,8 @@ export const updateWithdrawal = command('withdrawal.update', {
     order: orderIdSchema.nullable().optional(),
     periodDays: periodDaysSchema,
   }),
-  apply(rows: WithdrawalRows, { id, isResolved, order, periodDays }, { atMs, index }) {
+  apply(rows: WithdrawalRows, { id, isResolved, order, periodDays }, position) {
+    const { atMs, index } = position
     const before = rows.withdrawals.get(id)
     if (before === null) return failed('not-found', 'there is no such withdrawal')
     const isReturn = before.return !== undefined
@@ -149,6 +156,16 @@ export const updateWithdrawal = command('withdrawal.update', {
     let after = isReturn && isToggled && !isResolved ? reopenReturn(rows, before) : before
     if (after === null)
       return failed('conflict', 'the units of this return are settled, or in another return')
+    if (
+      isReturn &&
+      isToggled &&
+      !isResolved &&
+      getRevision(rows.orders.read(before.order!.id)) >= reopenedRevisionMax
+    )
+      return failed(
+        'conflict',
+        withValues('an order has at most {count} changes', { count: reopenedRevisionMax }),
+      )
     if (order !== undefined && order !== (before.order?.id ?? null)) {
       if (isReturn) return failed('conflict', 'a return can’t be assigned to another order')
       after = { ...after, ...linkOrder(rows, order, parseInstant(before.receivedAt), periodDays) }
@@ -160,6 +177,8 @@ export const updateWithdrawal = command('withdrawal.update', {
     }
     if (isToggled) after = { ...after, resolvedAt: isResolved ? formatInstant(atMs) : null }
     if (after !== before) rows.withdrawals.update(after)
+    if (isReturn && isToggled)
+      recordInOrder(rows, after, isResolved ? 'return-closed' : 'return-reopened', position)
     if (isReturn && isToggled && isResolved && rows.supports({ level: 5 }))
       rows.withdrawals.publishClosing(id)
     // Update the hold on both the old and the new order.

@@ -3,9 +3,9 @@ import { baseline } from '#node/core/sqlite/migrations.ts'
 import { ordersModule } from '#node/shop/orders/module.ts'
 import { receiveWithdrawal, updateWithdrawal } from './commands.ts'
 import { eraseWithdrawals, personalData } from './erasure.ts'
+import { createHooks } from './order-link.ts'
 import { renumber } from './renumbering.ts'
-import { cancelReturn, declineReturn, requestReturn, settleReturns } from './return-commands.ts'
-import { countRequested } from './returns.ts'
+import { cancelReturn, declineReturn, requestReturn } from './return-commands.ts'
 import { withdrawalSchema, withdrawalEventTypes } from './withdrawal.ts'
 import { WithdrawalTable } from './withdrawals-table.ts'
 import { WithdrawalService } from './withdrawals.ts'
@@ -54,8 +54,7 @@ export const returnsModule = defineModule({
   ],
   rows(database, { events, orders }) {
     const withdrawals = new WithdrawalTable(database, events.createAppender(withdrawalEventTypes))
-    orders.settleReturns = (...change) => settleReturns(withdrawals, ...change)
-    orders.countRequested = (order) => countRequested(order, withdrawals.listOfOrder(order.id))
+    orders.returns = createHooks(withdrawals)
     orders.hasOpenRequest = (order) => withdrawals.hasOpen(order)
     withdrawals.touchOrder = (order) => orders.touch(order)
     return { withdrawals }

@@ -1,16 +1,13 @@
-import { sumBy } from 'es-toolkit/math'
 import { z } from 'zod'
 import { command } from '#node/core/log/commands.ts'
 import { formatInstant, failed, succeeded } from '#node/core/log/outcome.ts'
 import { noSuchOrder } from '#node/shop/orders/changes/outcome.ts'
-import { getLatest, listEvents } from '#node/shop/orders/ledger/events.ts'
-import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { named } from '#util/audit.ts'
-import { ascending } from '#util/comparators.ts'
 import { orderIdSchema, text } from '#util/id-schemas.ts'
 import { withValues } from '#util/message.ts'
 import { limitReceipt, periodDaysSchema } from './commands.ts'
-import { countOffered, countSettled, listUnsettled, type ReturnItem } from './returns.ts'
+import { recordInOrder } from './order-link.ts'
+import { countOffered } from './returns.ts'
 import {
   linkedMax,
   requestedItemSchema,
@@ -18,10 +15,10 @@ import {
   withdrawalIdSchema,
   type Withdrawal,
 } from './withdrawal.ts'
-import type { WithdrawalRows, WithdrawalTable } from './withdrawals-table.ts'
+import type { WithdrawalRows } from './withdrawals-table.ts'
 
 /**
- * Records a return, unless it names a unit that can't be returned. It changes neither the order nor the stock.
+ * Records a return, unless it names a unit that can't be returned. It moves no unit, and no money.
  * Repeating the command with the same id changes nothing.
  */
 export const requestReturn = command('withdrawal.request-return', {
@@ -34,7 +31,8 @@ export const requestReturn = command('withdrawal.request-return', {
     items: z.array(requestedItemSchema),
     days: periodDaysSchema,
   }),
-  apply(rows: WithdrawalRows, { id, statement, emailKey, items, days, ...body }, { atMs }) {
+  apply(rows: WithdrawalRows, { id, statement, emailKey, items, days, ...body }, position) {
+    const { atMs } = position
     const { orders, withdrawals } = rows
     if (withdrawals.get(id) !== null) return succeeded(null)
     const order = orders.get(body.order)
@@ -62,6 +60,7 @@ export const requestReturn = command('withdrawal.request-return', {
       return: { items: stored },
     }
     withdrawals.insert(withdrawal, emailKey, null)
+    recordInOrder(rows, withdrawal, 'return-requested', position)
     return succeeded(null)
   },
 })
@@ -70,7 +69,8 @@ export const requestReturn = command('withdrawal.request-return', {
 export const declineReturn = command('withdrawal.decline', {
   level: 4,
   body: z.object({ id: withdrawalIdSchema, reply: statementSchema.shape.reply.unwrap() }),
-  apply({ withdrawals }: WithdrawalRows, { id, reply }, { atMs }) {
+  apply(rows: WithdrawalRows, { id, reply }, position) {
+    const { withdrawals } = rows
     const found = withdrawals.get(id)
     if (found === null) return failed('not-found', 'there is no such withdrawal')
     if (found.return?.isDeclined) return succeeded(null)
@@ -80,9 +80,10 @@ export const declineReturn = command('withdrawal.decline', {
       ...found,
       statement: found.statement && { ...found.statement, reply },
       return: { ...found.return, isDeclined: true },
-      resolvedAt: formatInstant(atMs),
+      resolvedAt: formatInstant(position.atMs),
     }
     withdrawals.update(declined, 'withdrawal.declined')
+    recordInOrder(rows, declined, 'return-declined', position)
     return succeeded(null)
   },
   audit: (_rows, { id }) => named('withdrawal.updated', id),
@@ -95,7 +96,8 @@ export const declineReturn = command('withdrawal.decline', {
 export const cancelReturn = command('withdrawal.cancel-return', {
   level: 5,
   body: z.object({ id: withdrawalIdSchema, order: orderIdSchema }),
-  apply({ withdrawals }: WithdrawalRows, { id, order }, { atMs }) {
+  apply(rows: WithdrawalRows, { id, order }, position) {
+    const { withdrawals } = rows
     const found = withdrawals.get(id)
     if (!found?.return || found.order?.id !== order) return failed('not-found', 'there is no such withdrawal')
     if (found.return.isCancelled) return succeeded(null)
@@ -103,48 +105,9 @@ export const cancelReturn = command('withdrawal.cancel-return', {
     withdrawals.update({
       ...found,
       return: { ...found.return, isCancelled: true },
-      resolvedAt: formatInstant(atMs),
+      resolvedAt: formatInstant(position.atMs),
     })
+    recordInOrder(rows, found, 'return-cancelled', position)
     return succeeded(null)
   },
 })
-
-/**
- * Settles an order's returns with the units that its latest history entry has credited, and takes back the
- * units of voided credits. A return is resolved while all its units are settled. If several returns name a
- * line, those that have asked for what staff did come first, and then the oldest.
- * @param replacements The new items, if the entry is an exchange.
- */
-export function settleReturns(
-  table: WithdrawalTable,
-  before: OrderRecord,
-  after: OrderRecord,
-  atMs: number,
-  replacements: OrderRecord['lines'] = [],
-): void {
-  const returns = table.listOfOrder(after.id).filter((one) => one.return)
-  if (returns.length === 0) return
-  const credited = countSettled(before, after)
-  const isAsked = ({ exchangeFor }: ReturnItem): boolean =>
-    exchangeFor ? replacements.some(({ variant }) => variant === exchangeFor) : replacements.length === 0
-  const countAsked = (one: Withdrawal): number =>
-    sumBy(listUnsettled(one.return!.items).filter(isAsked), ({ line, quantity }) =>
-      Math.min(quantity, credited[line]!),
-    )
-  for (const one of returns.sort(ascending(countAsked)).reverse()) {
-    // A return that has ended with unsettled units loses its voided credits too, but gets none, and stays ended.
-    const isEnded = one.resolvedAt !== null && listUnsettled(one.return!.items).length > 0
-    const items = one.return!.items.map((item) => {
-      const credits = item.credits.filter(({ entry }) => !listEvents(after)[entry]!.isVoided)
-      const quantity = Math.min(credited[item.line]!, listUnsettled([item])[0]?.quantity ?? 0)
-      if (quantity > 0 && !isEnded) {
-        credits.push({ entry: getLatest(after).index, quantity })
-        credited[item.line]! -= quantity
-      }
-      return { ...item, credits }
-    })
-    const resolvedAt = listUnsettled(items).length === 0 ? formatInstant(atMs) : null
-    if (JSON.stringify(items) !== JSON.stringify(one.return!.items))
-      table.update({ ...one, return: { ...one.return, items }, ...(!isEnded && { resolvedAt }) })
-  }
-}

@@ -17,6 +17,7 @@ import {
   withRepricing,
 } from '#node/shop/orders/changes/related-orders.ts'
 import { restartDeadline } from '#node/shop/orders/changes/reopening.ts'
+import { checkSettlement, withSettlement } from '#node/shop/orders/changes/settlement.ts'
 import { completeIfReady, storeChange } from '#node/shop/orders/changes/store-change.ts'
 import { resultByReference } from '#node/shop/orders/commands.ts'
 import { withCustomerTexts } from '#node/shop/orders/customer-texts.ts'
@@ -87,6 +88,8 @@ function applyDraft(
   const status = base?.status ?? 'pending'
   const outdated = base && checkRevision(base, revision)
   if (outdated !== null) return outdated
+  const rejection = base && checkSettlement(tables, base, draft.exchange ?? {})
+  if (rejection !== null) return reject(rejection, base!)
   const plan = planDraft(tables, subject, formatInstant(tables.calendarMs()))
   if (plan.rejection !== null)
     return failed('conflict', plan.rejection.problem, toErrorData(plan.rejection, status))
@@ -180,7 +183,7 @@ function payByReturn(
   const entry = createEntry('exchanged', { by: getLatest(order).name }, position.atMs)
   const isReturn = isOpenStatus(first.status) || undefined
   const exchange = { order: order.id, number: order.number! }
-  const { restock } = draft.exchange!
+  const { restock, settles } = draft.exchange!
   // Unless staff say what has become of the returned items, the customer still has them.
   const { awaited } = restock === undefined ? withAwaited(first, { credit, isReturn }) : {}
   const goods = { ...entry, credit: credit!, restock, isReturn, awaited, exchange }
@@ -192,12 +195,11 @@ function payByReturn(
   settleAhead(tables, [withReturn(0), order], repriced, position)
   const offsets = planOffsets(withVersions(read, [order, withReturn(0)]), order)
   const amount = offsets.find((offset) => offset.exchange === order.id)?.amount ?? 0
-  const after = withReturn(amount)
+  const after = withSettlement(tables, first, withReturn(amount), { settles, replacements: order.lines })
   const billed = repriced.find((item) => item.id === first.id)
     ? reissueInvoice(tables, after, position)
     : after
   storeChange(tables, first, billed, position)
-  tables.orders.settleReturns?.(first, after, position.atMs, order.lines)
   if (amount <= 0) return order
   return withEntry(order, { ...entry, kind: 'offset', amount, exchange: order.exchangeFor! })
 }

@@ -83,7 +83,9 @@ export const draftSchema = z.object({
   /** Edits an order although it is being packed. */
   ignorePacking: z.boolean().optional(),
   /** Set for an exchange: the original order, and which of its `lines` the customer returns. */
-  exchange: baseSchema.extend(transitionBody.pick({ lines: true, restock: true }).shape).optional(),
+  exchange: baseSchema
+    .extend(transitionBody.pick({ lines: true, restock: true, settles: true }).shape)
+    .optional(),
   /** A precondition: the total that staff saw in the preview, either in `current` or in `quote`. */
   total: z.int().min(0).optional(),
 })

@@ -7,7 +7,6 @@ import { getRemainder } from '#node/shop/orders/ledger/credits.ts'
 import { getCurrent, type CurrentItems } from '#node/shop/orders/ledger/current.ts'
 import { findLatest } from '#node/shop/orders/ledger/events.ts'
 import { isCardPurchase } from '#node/shop/orders/ledger/gift-cards.ts'
-import { getRevision } from '#node/shop/orders/ledger/history.ts'
 import { hasHold, isInReview, describeHolds } from '#node/shop/orders/ledger/holds.ts'
 import { isOpenStatus, isSale, isUnpaid } from '#node/shop/orders/ledger/ledger.ts'
 import { countReturnable } from '#node/shop/orders/ledger/places.ts'
@@ -16,6 +15,7 @@ import {
   getOrderAtRevision,
   tooManyChanges,
   findSizeProblem,
+  countChanges,
 } from '#node/shop/orders/ledger/state-machine.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { PaymentMethod } from '#node/shop/orders/payment-methods.ts'
@@ -84,7 +84,7 @@ export function findRequestProblem(order: OrderRecord): Message | null {
 export function findMethodProblem(order: OrderRecord, method: PaymentMethod): Message | null {
   if (!isUnpaid(order)) return 'nothing is due for the order'
   if (order.isPaymentProcessing) return 'a payment of the order is being processed'
-  if (getRevision(order) >= changesMax) return tooManyChanges
+  if (countChanges(order) >= changesMax) return tooManyChanges
   return method === 'on-delivery' && listUnshippedLines(order).length === 0
     ? 'no parcel is left to collect the amount due'
     : null

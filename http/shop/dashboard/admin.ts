@@ -162,7 +162,9 @@ function listOrderProblems({ sales, gateways }: Dashboard): Html[] {
     ...item(
       unresolved,
       'open=unresolved',
-      msg('{orders} {count, plural, one {is} other {are}} disputed, overshipped or refunded twice'),
+      msg(
+        '{orders} {count, plural, one {is} other {are}} disputed, overshipped, refunded twice or otherwise unresolved',
+      ),
     ),
     ...item(
       awaitingReturn,

@@ -32,8 +32,8 @@ export const orderFilterQuery = z.object({
       'Only open orders. `paid` includes free ones, and `to-ship` also those paid on delivery. ' +
         'An order with `holds` is only in `on-hold` and `any`. ' +
         '`shipped-unpaid` has shipped orders with an amount due, and `unresolved` the shipped, ' +
-        'canceled and refunded ones that are disputed or overshipped, or have a repayment due or a ' +
-        'possible duplicate. `awaiting-return` has the orders with `awaitedReturns`, and `last-units` ' +
+        'canceled and refunded ones that are disputed or overshipped, or have a repayment due, a ' +
+        'possible duplicate, or the hold `inconsistent` or `ended-early`. `awaiting-return` has the orders with `awaitedReturns`, and `last-units` ' +
         'the unpaid orders of shoppers that hold units of a sold-out variant, with or without `holds`. ' +
         '`to-ship` leaves out an order that only waits for a download',
     ),

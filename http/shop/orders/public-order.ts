@@ -80,6 +80,7 @@ const entryFields = [
   'awaited',
   'returned',
   'returnOf',
+  'claim',
   'lines',
   'overshipped',
   'shipment',

@@ -18,6 +18,7 @@ import { choiceFields, taxesResponse, totalsFields } from '#http/shop/quotes/sch
 import { shownCartLengthMax } from '#node/shop/carts/cart.ts'
 import { bankAccountSchema } from '#node/shop/currency/bank-account.ts'
 import { giftsSchema } from '#node/shop/discounts/discount.ts'
+import { transitionBody } from '#node/shop/orders/changes/order-change.ts'
 import {
   orderPaymentSchema,
   holdSchema,
@@ -424,6 +425,18 @@ export const orderResponse = responseObject('Order', {
         .describe('The credited units came back while others had yet to ship'),
       awaited: unitsResponse.optional().describe('The credited units that had yet to come back'),
       returned: unitsResponse.optional().describe('For `return-received` and `return-waived`: the units'),
+      returnRequest: z
+        .object({
+          id: z.string().describe('The id of the withdrawal'),
+          action: z.enum(['requested', 'cancelled', 'declined', 'closed', 'reopened']),
+          lines: unitsResponse.describe('Its unsettled units'),
+        })
+        .optional()
+        .describe('For `changed`: what has happened to a customer’s request for a return'),
+      settles: z
+        .array(z.object({ id: z.string(), lines: unitsResponse }))
+        .optional()
+        .describe('The return requests that a refund, a credit or an exchange has settled, with the units'),
       returnOf: z.int().optional().describe('The index of the entry that awaited those units'),
       lines: unitsResponse.optional().describe('The units in a shipment'),
       overshipped: overshippedField,
@@ -440,6 +453,11 @@ const staleField = z.literal(true).optional().describe('No quorum confirmed this
 export const orderReadResponse = orderResponse.extend({ stale: staleField }).openapi('OrderFound')
 /** The response schema of a page of orders. */
 export const orderListResponse = createListSchema(orderResponse, { stale: staleField })
+
+/** The field with which a refund, a credit or an exchange names a return request. */
+export const settlesField = transitionBody.shape.settles.describe(
+  'The id of the open return request that these units settle first. By default, the oldest that asks for them',
+)
 
 /** What the endpoints that change an order have in common. */
 export const orderChangeSpec = {

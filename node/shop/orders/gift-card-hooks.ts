@@ -2,6 +2,7 @@ import type { CardPayment } from '#crdt/types.ts'
 import type { EntryPosition } from '#node/core/log/commands.ts'
 import type { LogIndex, OrderId } from '#util/ids.ts'
 import type { Plan, Rejection } from './changes/order-change.ts'
+import type { Assertion } from './ledger/assertions.ts'
 import type { OrderRecord } from './order.ts'
 import type { CardShare } from './parts.ts'
 
@@ -10,6 +11,8 @@ import type { CardShare } from './parts.ts'
  * command that changes the order, so both change in one log entry.
  */
 export type GiftCardHooks = {
+  /** What must hold between an order and its cards. */
+  readonly assertions: readonly Assertion[]
   /** Returns the cards' shares of a payment, or null if a card can't pay its amount. Changes nothing. */
   checkPayment(payments: readonly CardPayment[], currency: string): CardShare[] | null
   /** Returns whether a restore may have given one of the cards money back that it had already spent. */

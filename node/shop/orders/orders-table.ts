@@ -17,8 +17,10 @@ import { putBalance } from './balances/order-balances.ts'
 import type { DeadlineTable } from './changes/deadlines-table.ts'
 import { FactTable } from './facts/facts-table.ts'
 import type { GiftCardHooks } from './gift-card-hooks.ts'
+import { findBroken, hasHappened } from './ledger/assertions.ts'
+import { getLatest } from './ledger/events.ts'
 import { getRevision } from './ledger/history.ts'
-import { isInReview, putInReview } from './ledger/holds.ts'
+import { isInReview, putInReview, withHold } from './ledger/holds.ts'
 import { fitsOldShape, toOldShape } from './ledger/old-shape/encoder.ts'
 import type { PublishedName } from './ledger/published.ts'
 import { hasOffer, omitOfferedTexts } from './offered-texts.ts'
@@ -30,6 +32,7 @@ import type { UnpaidTable } from './placing/unpaid-table.ts'
 import { addToHour } from './reads/order-hours.ts'
 import { hasNoAccount, readFirstSlice } from './reads/order-pages.ts'
 import type { CommittedPage, OrderPageQuery } from './requests.ts'
+import type { ReturnHooks } from './return-hooks.ts'
 import { ReviewTable } from './review/review-table.ts'
 import { OrderIndex } from './search/order-index.ts'
 import { contactEmail, formerLocale, parseOrder, toOrder, valueOf, type OrderRow } from './stored-order.ts'
@@ -135,18 +138,8 @@ export class OrderTable extends Table {
   readonly facts: FactTable
   /** The module of gift cards sets this. A program without that module has no order that needs it. */
   giftCards: GiftCardHooks | undefined
-  /**
-   * The module of withdrawals sets this. It runs for each history entry of an order that has a shipment, so a
-   * credit and the return that it settles are one log entry. `replacements` are the new items of an exchange.
-   */
-  settleReturns?: (
-    before: OrderRecord,
-    after: OrderRecord,
-    atMs: number,
-    replacements?: OrderRecord['lines'],
-  ) => void
-  /** The module of withdrawals sets this. It returns the units of each line that open return requests claim. */
-  countRequested?: (order: OrderRecord) => number[]
+  /** The module of withdrawals sets this. A program without that module has no order that needs it. */
+  returns: ReturnHooks | undefined
   /**
    * The module of withdrawals sets this. It returns whether an order has an open return or withdrawal, and
    * that module calls `touch` whenever the answer may change.
@@ -247,9 +240,21 @@ export class OrderTable extends Table {
     return toOldShape(order, stored)
   }
 
+  /**
+   * Returns a changed order as it is to be stored. If its new entries break an assertion, that fails the command,
+   * unless the latest has already happened. The order then goes to staff.
+   */
+  #check(order: OrderRecord, stored?: OrderRecord): OrderRecord {
+    // A new order is stored before its cards are booked.
+    const broken = findBroken(order, stored, stored && this.giftCards?.assertions)
+    assert(broken === undefined || (stored && hasHappened(getLatest(order))), broken!)
+    const isHeld = broken !== undefined && this.#supports({ level: 5 })
+    return this.toStored(isHeld ? withHold(order, 'inconsistent', true) : order, stored)
+  }
+
   /** Stores a new order, and returns it as it is stored. */
   insert(given: OrderRecord, index: LogIndex, tags: readonly Tag[]): OrderRecord {
-    const order = this.toStored(given)
+    const order = this.#check(given)
     const json = JSON.stringify(omitPersonalData(order))
     this.connection.run(
       `INSERT INTO orders (log_index, id, user, status, changed_index, tags, json)
@@ -338,7 +343,7 @@ export class OrderTable extends Table {
     assert(row !== undefined, 'only a stored order changes')
     const stored = row.json
     const before = parseOrder(stored)
-    const order = this.toStored(given, before)
+    const order = this.#check(given, before)
     // An "offer" is a shipping rate or a tax exemption that an extension has supplied. Its texts may be
     // personal, so omit them if the order's contact has been erased. A command may have read the order,
     // erased its personal data, and now be storing the version that it read first.

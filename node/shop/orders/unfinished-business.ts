@@ -14,7 +14,8 @@ import type { OrderRecord } from './order.ts'
  * - `payment`: the customer's money has yet to arrive.
  * - `refund`: the shop owes money, or its refund is still in progress.
  * - `request`: a request for a return, or a withdrawal, is open.
- * - `dispute`: a dispute, an overshipment or a possible duplicate refund is unresolved.
+ * - `dispute`: staff have yet to resolve a dispute, an overshipment, a possible duplicate refund, or a fault of
+ *   the order itself.
  * - `invoice`: the invoice is held back, after a jump of the clocks or during the review after a restore.
  */
 export const businessSchema = z.enum([
@@ -39,9 +40,11 @@ function awaitsPayment(order: OrderRecord): boolean {
   return (order.paymentMethod ?? order.payment) !== undefined && isUnpaid(order)
 }
 
+const disputeHolds = ['disputed', 'overshipped', 'possible-duplicate', 'inconsistent', 'ended-early'] as const
+
 /** Returns whether an order has the unfinished business `dispute`. */
 export function hasDispute(order: OrderRecord): boolean {
-  return (['disputed', 'overshipped', 'possible-duplicate'] as const).some((hold) => hasHold(order, hold))
+  return disputeHolds.some((hold) => hasHold(order, hold))
 }
 
 /** The tables that hold business outside of an order's own row. */

@@ -8,10 +8,14 @@ import { noSuchOrder } from '#node/shop/orders/changes/outcome.ts'
 import { restartDeadline } from '#node/shop/orders/changes/reopening.ts'
 import { getAmountToPay } from '#node/shop/orders/ledger/due.ts'
 import { listEventsOf } from '#node/shop/orders/ledger/events.ts'
-import { getRevision } from '#node/shop/orders/ledger/history.ts'
 import { getAmountDue, isUnpaid } from '#node/shop/orders/ledger/ledger.ts'
 import { findByReference } from '#node/shop/orders/ledger/references.ts'
-import { changesMax, planTransition, withEntry } from '#node/shop/orders/ledger/state-machine.ts'
+import {
+  changesMax,
+  planTransition,
+  withEntry,
+  countChanges,
+} from '#node/shop/orders/ledger/state-machine.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { Currency } from '#util/currencies.ts'
 import type { OrderId } from '#util/ids.ts'
@@ -165,7 +169,7 @@ export function applySession(
   // Don't book the payment again if staff have already recorded it by hand, under the provider's id.
   const known = findByReference(order, { to: 'paid', reference: session.payment ?? undefined })
   const isRecorded = known.index >= 0 && !known.isUndone
-  const hasFailed = isLateFailure(stored, session) && isUnpaid(order) && getRevision(order) < changesMax
+  const hasFailed = isLateFailure(stored, session) && isUnpaid(order) && countChanges(order) < changesMax
   if (session.status === 'paid' && !isRecorded) recordPayment(tables, marked, session, position)
   else if (hasFailed) recordFailure(tables, marked, session, position)
   else if (!hasSameMarks) tables.orders.update(marked, position.index, 'changed')

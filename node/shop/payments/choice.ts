@@ -3,9 +3,8 @@
 import type { z } from 'zod'
 import { isResumable } from '#node/shop/orders/ledger/due.ts'
 import { listEventsOf } from '#node/shop/orders/ledger/events.ts'
-import { getRevision } from '#node/shop/orders/ledger/history.ts'
 import { isByStaff } from '#node/shop/orders/ledger/lifecycle.ts'
-import { changesMax } from '#node/shop/orders/ledger/state-machine.ts'
+import { changesMax, countChanges } from '#node/shop/orders/ledger/state-machine.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { paymentMethodSchema } from '#node/shop/orders/payment-methods.ts'
 
@@ -30,5 +29,5 @@ export function maySwitchTo(order: OrderRecord, method: OtherMethod): boolean {
   // If staff have decided that the order is paid in advance, the shopper can't have it shipped unpaid.
   const isSetByStaff =
     isByStaff(order) || listEventsOf(order, 'method-changed').some(({ by }) => by === 'admin')
-  return getRevision(order) < changesMax && !(method === 'on-delivery' && isSetByStaff)
+  return countChanges(order) < changesMax && !(method === 'on-delivery' && isSetByStaff)
 }

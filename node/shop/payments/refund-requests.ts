@@ -16,14 +16,15 @@ import {
   toOutcome,
   type Changed,
 } from '#node/shop/orders/changes/outcome.ts'
-import { appendEntry, returnToCards } from '#node/shop/orders/changes/related-orders.ts'
+import { appendEntry, returnToCards, update } from '#node/shop/orders/changes/related-orders.ts'
+import { checkSettlement, withSettlement } from '#node/shop/orders/changes/settlement.ts'
 import { listEventsOf, type EventOf } from '#node/shop/orders/ledger/events.ts'
 import { keepClosedShares, replacesClosedCard, sumCards } from '#node/shop/orders/ledger/gift-cards.ts'
 import { getRevision } from '#node/shop/orders/ledger/history.ts'
 import { isInReview } from '#node/shop/orders/ledger/holds.ts'
 import { findByReference } from '#node/shop/orders/ledger/references.ts'
 import { isRetryOfRequest } from '#node/shop/orders/ledger/retries.ts'
-import { getOrderAtRevision } from '#node/shop/orders/ledger/state-machine.ts'
+import { getOrderAtRevision, withEntry } from '#node/shop/orders/ledger/state-machine.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { omitPersonalData } from '#node/shop/orders/personal-data.ts'
 import type { Currency } from '#util/currencies.ts'
@@ -205,7 +206,9 @@ export function applyRefundRequest(
     tables,
     order,
     { ...change, keepsClosedShares: undefined },
-    checkKeeping(tables, change) ?? planGatewayRefund(change, order, currency),
+    checkKeeping(tables, change) ??
+      checkSettlement(tables, order, change) ??
+      planGatewayRefund(change, order, currency),
   )
   if ('problem' in planned) return reject(planned, order)
   const { giftCards = [], ...plan } = planned
@@ -231,7 +234,8 @@ export function applyRefundRequest(
     refunds: [...record.refunds, ...added],
     changedMs: tables.clusterTimeMs(),
   })
-  const outcome = appendEntry(tables, order, { ...money, ...entry }, position)
+  const after = withSettlement(tables, order, withEntry(order, { ...money, ...entry }), body)
+  const outcome = update(tables, order, after, position)
   // If the credit has canceled the order, the open cards already have their share.
   const isCancelled = tables.orders.getHead(id)!.status === 'cancelled'
   const shares = isCancelled ? giftCards.filter(replacesClosedCard) : giftCards

@@ -3,7 +3,9 @@
 import { randomUUID } from 'node:crypto'
 import { expect } from 'vitest'
 import { returnsSetting } from '#features/returns/schemas.ts'
+import { toWords } from '#test/features/gift-cards/card-shop.ts'
 import { fetchFrom, guest, type TestNode } from '#test/fixtures/shop.ts'
+import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
 import { contact, mailingShop } from '#test/http/shop/mail/mailbox.ts'
 import type { OrderId, Sku } from '#util/ids.ts'
 
@@ -67,4 +69,20 @@ export const refund = (app: TestNode, id: OrderId, reference = 'refund') =>
 export function exchange(app: TestNode, order: OrderId, sku: string) {
   const draft = { lines: [{ variant: variantOf(app, sku), quantity: 1 }], exchange: { order, lines: units } }
   return app.node.staffOrders.create(draft, randomUUID(), 'Zoë')
+}
+
+/** Opens the filled-in form to which a return's page links. Returns the function that confirms it. */
+export async function review(app: TestNode, withdrawal: unknown, page: 'refund' | 'exchange') {
+  const clerk = await AdminClient.at(app)
+  const { text } = await clerk.get(`/admin/withdrawals/${String(withdrawal)}`)
+  const href = new RegExp(`href="([^"]+/${page}\\?[^"]+)"`).exec(text)![1]!.replaceAll('&amp;', '&')
+  const form = (await clerk.get(href)).text
+  const fields = readFormFields(form, /<form[^>]*class="((?:refund|draft)[^"]*)"/.exec(form)![1]!)
+  const confirm = /name="confirm"\s+value="([^"]*)"/.exec(form)![1]!
+  return {
+    clerk,
+    href,
+    words: toWords({ text: form }),
+    confirm: () => clerk.post(href.split('?')[0]!, { ...fields, confirm, reference: 'bank' }),
+  }
 }

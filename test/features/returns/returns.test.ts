@@ -7,12 +7,14 @@ import { returnsSetting } from '#features/returns/schemas.ts'
 import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
 import type { HistoryEntry } from '#node/shop/orders/ledger/entry.ts'
 import { listEntries } from '#node/shop/orders/ledger/history.ts'
+import { getLedger } from '#node/shop/orders/ledger/ledger.ts'
+import { countPlaces } from '#node/shop/orders/ledger/places.ts'
 import { withEntry } from '#node/shop/orders/ledger/state-machine.ts'
 import * as cards from '#test/features/gift-cards/card-shop.ts'
 import { configure, putCode, shippingRate } from '#test/fixtures/checkout.ts'
 import { forints } from '#test/fixtures/currencies.ts'
 import { setLanguages, translate } from '#test/fixtures/languages.ts'
-import { asAdmin, fetchFrom, guest, stockedShop, type TestNode } from '#test/fixtures/shop.ts'
+import { asAdmin, fetchFrom, guest, stockedShop } from '#test/fixtures/shop.ts'
 import { Shopper } from '#test/fixtures/shopper.ts'
 import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
 import { contact, mailingShop, readMails } from '#test/http/shop/mail/mailbox.ts'
@@ -30,33 +32,22 @@ import {
   start,
   units,
   variantOf,
+  review,
 } from './return-shop.ts'
 
 const { callAdmin, toWords } = cards
 
-/** Opens the filled-in form to which a return's page links. Returns the function that confirms it. */
-async function review(app: TestNode, withdrawal: unknown, page: 'refund' | 'exchange') {
-  const clerk = await AdminClient.at(app)
-  const { text } = await clerk.get(`/admin/withdrawals/${String(withdrawal)}`)
-  const href = new RegExp(`href="([^"]+/${page}\\?[^"]+)"`).exec(text)![1]!.replaceAll('&amp;', '&')
-  const form = (await clerk.get(href)).text
-  const fields = readFormFields(form, /<form[^>]*class="((?:refund|draft)[^"]*)"/.exec(form)![1]!)
-  const confirm = /name="confirm"\s+value="([^"]*)"/.exec(form)![1]!
-  return {
-    clerk,
-    href,
-    words: toWords({ text: form }),
-    confirm: () => clerk.post(href.split('?')[0]!, { ...fields, confirm, reference: 'bank' }),
-  }
-}
-
 describe('a request', () => {
-  test('names each shipped unit at most once, and changes neither the order nor the stock', async () => {
+  test('names each shipped unit at most once, and moves no money, unit or stock', async () => {
     const { app, id, ask, read } = await start({ shipped: 1 })
-    const observe = async () => [
-      (await app.node.orders.get(id)).order,
-      await app.node.stock.getLevels([variantOf(app, 'SHIRT-S')]),
-    ]
+    const observe = async () => {
+      const { order } = await app.node.orders.get(id)
+      return [
+        getLedger(order),
+        countPlaces(order),
+        await app.node.stock.getLevels([variantOf(app, 'SHIRT-S')]),
+      ]
+    }
     const before = await observe()
     expect((await ask([{ ...one, quantity: 2 }])).json).toMatchObject({
       status: 409,
@@ -415,7 +406,7 @@ describe('staff', () => {
     await callAdmin(app, `withdrawals/${open!.id}/decline`, { message: 'These are worn too, Ada.' })
     const { text } = await fetchFrom(app, '/api/admin/withdrawals/export', { headers: asAdmin })
     expect(text).toMatch(/"state":"declined".*"reason":"too-small".*"sku":"SHIRT-S"/)
-    expect(text).not.toMatch(/ada|worn/i)
+    expect(text).not.toMatch(/\bada\b|worn/i)
   })
 
   test('find the return by its slip, and a packer gets no button but the one for its arrival', async () => {

@@ -83,6 +83,8 @@ export const holdLabels = {
   overshipped: msg('Overshipped'),
   'possible-duplicate': msg('Possible duplicate'),
   'unverified-buyer': msg('Unverified buyer'),
+  inconsistent: msg('Does not add up'),
+  'ended-early': msg('Items never shipped'),
 } as const satisfies { [hold in Hold]: string }
 
 /**

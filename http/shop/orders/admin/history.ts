@@ -62,6 +62,11 @@ const labels: { [Kind in EntryKind]: readonly [label: string, sign?: number] } =
   'tracking-changed': [msg('Tracking updated')],
   'shipment-cancelled': [msg('Shipment canceled')],
   'overshipment-restocked': [msg('Overshipped items restocked')],
+  'return-requested': [msg('Return requested')],
+  'return-cancelled': [msg('Return request canceled')],
+  'return-declined': [msg('Return declined')],
+  'return-closed': [msg('Return closed')],
+  'return-reopened': [msg('Return reopened')],
   'return-received': [msg('Return arrived')],
   'return-waived': [msg('Return no longer awaited')],
   'return-awaited': [msg('Return awaited again')],
@@ -90,13 +95,22 @@ function describeEvent(order: OrderRecord, shown: HistoryEvent): string {
 }
 
 /** The fields that describe an event's goods. Most kinds of events have none of these fields. */
-type Goods = Pick<EntryFields, 'credit' | 'restock' | 'isReturn' | 'awaited' | 'returned'>
+type Goods = Pick<EntryFields, 'credit' | 'restock' | 'isReturn' | 'awaited' | 'returned' | 'claim'>
 
 function describeGoods(
   { i18n }: AppContext,
   order: OrderRecord,
   lines: OrderRecord['lines'],
-  { kind, index, credit, restock, isReturn, awaited, returned = [] }: HistoryEvent & Goods,
+  {
+    kind,
+    index,
+    credit,
+    restock,
+    isReturn,
+    awaited,
+    claim,
+    returned = claim?.lines ?? [],
+  }: HistoryEvent & Goods,
 ): string {
   const gifts = credit || kind === 'refunded' ? listUnsentGifts(order, index) : []
   const unsent = gifts.map(({ line }) =>

@@ -28,9 +28,12 @@ import { listCardShares } from '#node/shop/orders/ledger/gift-cards.ts'
 import { hasHold, isInReview } from '#node/shop/orders/ledger/holds.ts'
 import { getCashLedger, isOpenStatus, isSale } from '#node/shop/orders/ledger/ledger.ts'
 import { getConfirmationDeadline, isExpired } from '#node/shop/orders/ledger/lifecycle.ts'
+import { countPlaces } from '#node/shop/orders/ledger/places.ts'
 import { planTransition } from '#node/shop/orders/ledger/state-machine.ts'
 import { releasableHoldSchema, type OrderRecord } from '#node/shop/orders/order.ts'
 import { getUncollectable } from '#node/shop/orders/shipments/cash-on-delivery.ts'
+import { pickLines } from '#node/shop/orders/shipments/fulfillment.ts'
+import { toLineUnits } from '#node/shop/orders/shipments/shipments.ts'
 import { holdLabels, orderHref, stepForm, titledLines } from './components.ts'
 
 /**
@@ -139,6 +142,18 @@ const holdTexts = {
     ),
     msg('End hold'),
   ],
+  inconsistent: [
+    msg(
+      'A payment, a refund or a parcel was recorded, but this order’s amounts or units no longer add up. Compare its history with your bank and your parcels, and correct what is wrong. Then end the hold.',
+    ),
+    msg('End hold'),
+  ],
+  'ended-early': [
+    msg(
+      'An exchange has ended this order before these free items were shipped, and they went back into stock. If the customer should still get them, create an order for them. Then end the hold.',
+    ),
+    msg('End hold'),
+  ],
 } as const satisfies { [hold in HoldBody['hold']]: readonly [string, string] }
 
 /** Renders the buyer that the order names, beside the proof of its tax exemption, such as the answer of VIES. */
@@ -161,7 +176,9 @@ function holdCard(shop: AppContext, order: OrderRecord, hold: HoldBody['hold'], 
           ),
         )
       : ''
-  return section(t(holdLabels[hold]), [paragraph(t(text)), cards, comparison, isWriter ? form : ''])
+  const unsent = hold === 'ended-early' ? pickLines(order, toLineUnits(countPlaces(order).cancelled)) : []
+  const items = unsent.map(({ quantity, title }) => paragraph(`${quantity} × ${title}`))
+  return section(t(holdLabels[hold]), [paragraph(t(text)), items, cards, comparison, isWriter ? form : ''])
 }
 
 function confirmationCard({ branding }: AppContext, order: OrderRecord, isWriter: boolean): Html | '' {

@@ -119,7 +119,7 @@ const statusTabs: readonly StatusTab[] = [
   { label: msg('Refund due'), list: { payment: 'refund-due' }, count: 'refundDue' },
   { label: msg('Unresolved'), list: { open: 'unresolved' }, count: 'unresolved' },
   { label: msg('Awaiting return'), list: { open: 'awaiting-return' }, count: 'awaitingReturn' },
-  { label: msg('Undeliverable'), list: { undeliverable: 'true' }, count: 'undeliverable' },
+  { label: msg('Download deleted'), list: { undeliverable: 'true' }, count: 'undeliverable' },
   { label: msg('Shipped'), list: { status: 'shipped' }, isPermanent: true },
   { label: msg('All'), list: {}, isPermanent: true },
   { label: msg('All open'), list: { open: 'any' } },

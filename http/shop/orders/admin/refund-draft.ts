@@ -9,7 +9,6 @@ import type { Errors, FormValues } from '#http/core/ui/forms/fields.ts'
 import { readTrimmed } from '#http/core/ui/forms/form-input.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import { isGatewayRefund } from '#http/shop/orders/payment/refunds.ts'
-import { toEntry } from '#node/shop/orders/changes/entries.ts'
 import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
 import { getQuote, getRemainder } from '#node/shop/orders/ledger/credits.ts'
 import { sumOffset } from '#node/shop/orders/ledger/exchanges.ts'
@@ -17,7 +16,7 @@ import { getRevision } from '#node/shop/orders/ledger/history.ts'
 import { hasHold } from '#node/shop/orders/ledger/holds.ts'
 import { getExpectedLedger, isSale } from '#node/shop/orders/ledger/ledger.ts'
 import { countReturnable } from '#node/shop/orders/ledger/places.ts'
-import { planTransition, withEntry } from '#node/shop/orders/ledger/state-machine.ts'
+import { planTransition, withEntry, toEntry } from '#node/shop/orders/ledger/state-machine.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import {
   countUnshipped,
@@ -87,7 +86,7 @@ export function createRefundValues(order: OrderRecord, { all, unshipped, assign 
 export function listDroppedGifts(order: OrderRecord, change: OrderChange): string[] {
   const plan = planTransition({ ...change, reference: '' }, order)
   if ('problem' in plan) return []
-  const after = withEntry(order, toEntry(change, plan, 0))
+  const after = withEntry(order, toEntry(change, plan))
   // An order whose whole total is credited is on hold, and ends as soon as its refund is sent.
   const unsent = hasHold(after, 'credited')
     ? listUnshippedLines(order)
@@ -175,6 +174,7 @@ export function readRefundDraft(shop: AppContext, order: OrderRecord, typed: For
       shippingAmount: shippingAmount || undefined,
       alreadyCredited: alreadyCredited || undefined,
       isReturn: isReturn || undefined,
+      settles: typed['settles'] || undefined,
       fee: goods.fee,
       isStoreCredit: (refund > 0 && typed['isStoreCredit'] === 'true') || undefined,
       // Pass `restock: false` even if no units are selected. Refunding the full amount cancels an open order,
@@ -183,12 +183,6 @@ export function readRefundDraft(shop: AppContext, order: OrderRecord, typed: For
       awaitsReturn: (restock === undefined && sum(quantities) > 0) || undefined,
     }),
   }
-  return {
-    errors,
-    goods,
-    extra,
-    rounding: refund - exact,
-    refund,
-    change: namesGoods || extra > 0 ? change : null,
-  }
+  const isEmpty = !namesGoods && extra === 0
+  return { errors, goods, extra, rounding: refund - exact, refund, change: isEmpty ? null : change }
 }

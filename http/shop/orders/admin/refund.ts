@@ -202,6 +202,7 @@ function choicesHtml(shop: AppContext, order: OrderRecord, state: FormState): Ht
       ${table('list amounts returns', heads, rows)}
       ${hasShipment(order) ? restockChoice(state.typed, order) : restockCheckbox(state.typed)}
       ${isPartiallyShipped(order) && typedBox(state.typed, 'isReturn', returnLabel)}
+      ${hidden({ settles: state.typed['settles'] })}
       ${unassigned > 0 && typedBox(state.typed, 'alreadyCredited', assignment)}
     </section>
     ${untitledSection(amountFields(state, order))}`

@@ -19,6 +19,7 @@ import {
   orderResponse,
   orderChangeSpec,
   referenceBody,
+  settlesField,
 } from '#http/shop/orders/schemas.ts'
 import {
   orderHeaders,
@@ -81,6 +82,7 @@ const goodsFields = {
         'were for `lines` and the shipping. Only the rest of their value is credited',
     ),
   restock: restockField,
+  settles: settlesField,
   awaitsReturn: z
     .boolean()
     .optional()

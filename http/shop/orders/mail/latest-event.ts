@@ -280,6 +280,12 @@ export const reportLatest: Compose = (shop, order, number) => {
     case 'return-voided':
     case 'write-off-voided':
     case 'payment-voided':
+    // `features/returns/mail.ts` reports these events.
+    case 'return-requested':
+    case 'return-cancelled':
+    case 'return-declined':
+    case 'return-closed':
+    case 'return-reopened':
     // The customer gets no email about these events. For example, the customer's own bank makes a chargeback,
     // and staff who withdraw a refund will send the money another way.
     case 'pending':

@@ -72,7 +72,7 @@ function nameShipped(order: OrderRecord) {
  * Returns the name of the message `order.NAME` that labels an event in the order's history, or null if the
  * shopper does not see the event. A new kind of event does not compile until it has a case or a message.
  */
-function nameEvent(order: OrderRecord, event: HistoryEvent) {
+function nameEvent(order: OrderRecord, event: Exclude<HistoryEvent, { claim: object }>) {
   switch (event.kind) {
     // To a shopper, submitting and placing an order are one step.
     case 'pending':
@@ -294,11 +294,21 @@ function balanceHtml(i18n: I18n, order: OrderRecord): Html[] {
   return [factList('totals', rows.map(toFact)), ...totals.map(({ label, value }) => totalLine(label, value))]
 }
 
+/** The steps of a return have the labels that head the return itself. */
+const requestLabels = {
+  'return-requested': 'withdraw.return.requested',
+  'return-reopened': 'withdraw.return.requested',
+  'return-cancelled': 'withdraw.return.cancelled',
+  'return-declined': 'withdraw.return.declined',
+  'return-closed': 'withdraw.return.closed',
+} as const
+
 /**
  * Returns the label of an event in the order's history, or null if the event is hidden. A payment, refund or
  * credit includes its amount, so that a partial one is not mistaken for the full total.
  */
 function describeEvent(i18n: I18n, order: OrderRecord, event: HistoryEvent): string | null {
+  if ('claim' in event) return i18n.t(requestLabels[event.kind])
   const name = nameEvent(order, event)
   if (name === null) return null
   const label = i18n.t(`order.${name}`)
@@ -336,6 +346,7 @@ function listGone(i18n: I18n, order: OrderRecord, event: HistoryEvent): string[]
   const { kind, index } = event
   if (kind === 'edited' || kind === 'repriced')
     return [i18n.t('order.before', describeBefore(i18n, order, index))]
+  if ('claim' in event) return [formatUnits(pickLines(getOrderAtRevision(order, index), event.claim.lines))]
   if (!('credit' in event) && kind !== 'refunded') return []
   // For an exchange, list the items without calling them "returned", because the customer may not have sent
   // them back yet.

@@ -20,6 +20,7 @@ import {
   planTransition,
   rejectRefund,
   withEntry,
+  toEntry,
 } from '#node/shop/orders/ledger/state-machine.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
@@ -36,13 +37,14 @@ import { listShipments } from '#node/shop/orders/shipments/shipments.ts'
 import type { LogIndex, OrderId, UserId } from '#util/ids.ts'
 import { withCards } from './card-refunds.ts'
 import { billExchange, restoreCredited, planRestoring, voidsCredit } from './credit-voids.ts'
-import { createEntry, toEntry } from './entries.ts'
+import { createEntry, describeAuthor } from './entries.ts'
 import type { Rejection, Plan, TransitionBody } from './order-change.ts'
 import { noSuchOrder, reject, checkRevision, toOutcome, type Changed } from './outcome.ts'
 import { hasLostContact } from './pending-erasure.ts'
 import { reissueIfPaid, checkRepricing } from './reissue.ts'
 import { settle, prepareEntry } from './related-orders.ts'
 import { checkCustomer, reopen, restartDeadline } from './reopening.ts'
+import { checkSettlement, withSettlement } from './settlement.ts'
 import { recordChange, storeChange } from './store-change.ts'
 
 /**
@@ -145,14 +147,14 @@ function checkRequested({ orders }: OrderRows, order: OrderRecord, { to }: Trans
   // Restocking only the overshipped units leaves the shipment's other units with the customer.
   if (to !== 'shipment-cancelled' || plan.overshipped !== undefined) return null
   const shipment = listShipments(order).find(({ number }) => number === plan.shipment)!
-  return checkRequestedStay(order, shipment, orders.countRequested?.(order) ?? [])
+  return checkRequestedStay(order, shipment, orders.returns?.countRequested(order) ?? [])
 }
 
 /** Rejects an undo whose effects the old shape of entries can't express, while the shop has to write that shape. */
 function checkStorable(tables: OrderRows, order: OrderRecord, change: TransitionBody, plan: Plan) {
   const isUndo = change.to === 'reopened' || plan.voids !== undefined
   if (!isUndo || tables.supports({ level: 5 })) return null
-  return fitsOldShape(withEntry(order, toEntry(change, plan, 0)), order)
+  return fitsOldShape(withEntry(order, toEntry(change, plan)), order)
     ? null
     : ({ problem: 'this can be undone once the upgrade is finalized' } satisfies Rejection)
 }
@@ -224,18 +226,19 @@ function commitTransition(
   // Completing an order hands over its downloads, so the last parcel must not do that before their release.
   const { kind } = plan
   const isEarly = (kind === 'shipped' || kind === 'ready') && awaitsDownload(tables, order, () => today)
-  const entry = toEntry(change, isEarly ? { ...plan, kind: `partially-${kind}` } : plan, position.atMs)
+  const made = describeAuthor(change, position.atMs)
+  const entry = toEntry(change, isEarly ? { ...plan, kind: `partially-${kind}` } : plan, made)
   let { before, after } =
     to === 'reopened' || plan.voids !== undefined
       ? prepareEntry(tables, order.id, entry, repriced, position)
       : { before: order, after: withEntry(order, entry) }
+  if (plan.giftCards !== undefined) tables.orders.giftCards!.book(after, position)
   if (to === 'shipped') after = storeTracking(tables, before, withTracking(after, change.shipment))
   if (to === 'reopened') after = restartDeadline(tables, reopen(tables, before, after), position.atMs)
   if (voidsCredit(before, plan)) after = restoreCredited(tables, before, after, position)
   if (to === 'payment-voided')
     after = reissueIfPaid(tables, restartDeadline(tables, after, position.atMs), position)
-  if (plan.giftCards !== undefined) tables.orders.giftCards!.book(after, position)
-  return storeChange(tables, before, after, position)
+  return storeChange(tables, before, withSettlement(tables, before, after, change), position)
 }
 
 /** Credits each gift that a restored order and its related orders would otherwise ship twice. */
@@ -271,6 +274,7 @@ export function applyTransition(tables: OrderRows, change: TransitionBody, posit
   if (user !== undefined && needsConsentToCancel(before))
     return requestCancellation(tables, before, position.index)
   const restoring =
+    checkSettlement(tables, before, change) ??
     checkHeld(tables, before, change, plan) ??
     checkTracking(tables, before, plan) ??
     checkRequested(tables, before, change, plan) ??

@@ -2,9 +2,13 @@
 
 import { isSameContact, pickAddress, type Contact } from '#crdt/order-details.ts'
 import type { EntryPosition } from '#node/core/log/commands.ts'
-import { getRevision } from '#node/shop/orders/ledger/history.ts'
 import { isOpenStatus, isSale } from '#node/shop/orders/ledger/ledger.ts'
-import { changesMax, withEntry, tooManyChanges } from '#node/shop/orders/ledger/state-machine.ts'
+import {
+  changesMax,
+  withEntry,
+  tooManyChanges,
+  countChanges,
+} from '#node/shop/orders/ledger/state-machine.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { needsDelivery } from '#node/shop/orders/shipments/fulfillment.ts'
@@ -113,7 +117,7 @@ export function applyCorrection(
       before,
     )
   if (before.contact === undefined) return reject({ problem: 'the order has no contact to correct' }, before)
-  if (getRevision(before) >= changesMax) return reject({ problem: tooManyChanges }, before)
+  if (countChanges(before) >= changesMax) return reject({ problem: tooManyChanges }, before)
   const rejection =
     checkVatId(before, contact) ??
     checkDestination(tables, before, contact) ??

@@ -9,7 +9,7 @@ import { listExchanges, listRelated, withVersions } from '#node/shop/orders/ledg
 import { countDocuments, listDocuments } from '#node/shop/orders/ledger/invoicing.ts'
 import { isOpenStatus, isSale, isUnpaid, getAmountDue } from '#node/shop/orders/ledger/ledger.ts'
 import { repriceRestored } from '#node/shop/orders/ledger/repricing.ts'
-import { withEntry } from '#node/shop/orders/ledger/state-machine.ts'
+import { withEntry, toEntry } from '#node/shop/orders/ledger/state-machine.ts'
 import { planEntryVoid } from '#node/shop/orders/ledger/voids.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
@@ -17,7 +17,7 @@ import { listUnshippedLines, pickLines } from '#node/shop/orders/shipments/fulfi
 import { listSurplusGifts } from '#node/shop/orders/shipments/gifts.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
-import { createEntry, toEntry } from './entries.ts'
+import { createEntry } from './entries.ts'
 import type { Rejection, Plan, TransitionBody } from './order-change.ts'
 import { findReissueProblem, reissueInvoice, checkRepricing } from './reissue.ts'
 import { checkCustomer, checkLimits, reopen, restartDeadline, checkReopening } from './reopening.ts'
@@ -27,7 +27,7 @@ type CreditVoid = { readonly order: OrderRecord; readonly plan: Plan }
 
 /** Returns the order as it will be after the planned void. */
 function toVoided({ order, plan }: CreditVoid): OrderRecord {
-  return withEntry(order, toEntry({ to: 'voided' }, plan, 0))
+  return withEntry(order, toEntry({ to: 'voided' }, plan))
 }
 
 /**

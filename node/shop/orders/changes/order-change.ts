@@ -102,6 +102,11 @@ export const transitionBody = z.object({
    * Whether `lines` come back from a shipment. Otherwise the units that have yet to ship are credited first.
    */
   isReturn: z.boolean().optional(),
+  /**
+   * For `refunded` and `credited`: the id of the return request that the units settle first. By default, that is the
+   * oldest which asks for them.
+   */
+  settles: text().min(1).max(100).optional(),
   /** For `shipped`: records the shipment although the order has a hold. */
   ignoreHolds: z.boolean().optional(),
   /**
@@ -155,7 +160,10 @@ export type OrderChange = Omit<TransitionBody, 'order' | 'user'>
  * What a transition adds to its history entry: the amounts and units. It has a `kind` only if the entry's kind
  * differs from the change's `to`.
  */
-export type Plan = Omit<EntryFields, 'at' | 'by' | 'name' | 'reference' | 'restock' | 'effects'>
+export type Plan = Omit<
+  EntryFields,
+  'at' | 'by' | 'name' | 'reference' | 'restock' | 'settles' | 'claim' | 'effects'
+>
 /**
  * Why a transition is not allowed. `path` names the field at fault, and `max` its limit, in units or minor
  * units.

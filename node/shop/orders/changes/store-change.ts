@@ -23,6 +23,7 @@ import { listPreorderedDownloads, isReadyToComplete } from '#node/shop/orders/sh
 import { hasShipment, isShipment, isShipmentUndo } from '#node/shop/orders/shipments/shipments.ts'
 import type { LogIndex } from '#util/ids.ts'
 import { bySystem } from './entries.ts'
+import { withSettlement } from './settlement.ts'
 
 /**
  * Applies the side effects of an order's change. It restocks units, and releases the uses of its discounts
@@ -59,6 +60,8 @@ function release(
  * status. `before` is the order's status before the entry.
  */
 export function publishEntry({ orders }: OrderRows, before: OrderRecord['status'], order: OrderRecord): void {
+  // A request for a return, and its answer, are published as the events of a withdrawal.
+  if ('claim' in getLatest(order)) return
   orders.appendEvent(order, getPublishedName(order))
   if (getLatest(order).kind === 'collected') orders.appendEvent(order, 'collected')
   const implied = order.status === before ? null : findImpliedStatus(order)
@@ -109,7 +112,7 @@ export function recordChange(
   given: OrderRecord,
   { index, atMs }: EntryPosition,
 ): OrderRecord {
-  const changed = withInvoicedRevision(tables, withMarks(given))
+  const changed = withInvoicedRevision(tables, withMarks(withSettlement(tables, before, given)))
   const { withheldDocuments: withheld = [] } = changed
   const { seller } = tables.pricing.checkoutSettings
   const due = listDueDocuments(tables, changed, seller !== null && isDueForInvoice(before, changed))
@@ -119,9 +122,7 @@ export function recordChange(
   const isWithheld = due.length > 0 && (isInReview(changed) || withheld.includes(0))
   const after = isWithheld ? { ...changed, withheldDocuments: [...withheld, ...due] } : changed
   const stored = recordEntry(tables, before, after, index)
-  // The command that creates an exchange settles its returns, because only that command knows the new items.
-  if (hasShipment(before) && getLatest(after).kind !== 'exchanged')
-    tables.orders.settleReturns?.(before, after, atMs)
+  if (hasShipment(before)) tables.orders.returns?.settle(after, atMs)
   if (!isWithheld) issueDocuments(tables, after, due, seller, formatInstant(atMs))
   return stored
 }

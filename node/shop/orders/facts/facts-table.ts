@@ -51,19 +51,22 @@ export class FactTable extends Table {
     return hasUnfilled(this.connection)
   }
 
-  /** Fills a batch of the newest orders that are not filled. */
-  fillBatch(): void {
+  /** Fills a batch of the newest orders that are not filled, and returns them. */
+  fillBatch(): OrderRecord[] {
+    const orders: OrderRecord[] = []
     const sql = 'SELECT log_index FROM orders WHERE log_index < ? ORDER BY log_index DESC LIMIT ?'
     let from: LogIndex | null = null
     let length = 0
     for (const index of this.connection.numbers(sql, this.#filledFrom(), batchLengthMax)) {
       const json = this.connection.oneValue<string>('SELECT json FROM orders WHERE log_index = ?', index)!
-      this.#insert(listFacts(parseOrder(json)), index)
+      orders.push(parseOrder(json))
+      this.#insert(listFacts(orders.at(-1)!), index)
       from = index
       length += json.length
       if (length >= batchJsonLengthMax) break
     }
     if (from !== null) this.meta.set('order_facts_from', from)
+    return orders
   }
 
   /** Returns the open orders that may have a pre-ordered download. */

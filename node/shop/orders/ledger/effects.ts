@@ -25,7 +25,7 @@ export type Sums = Record<z.infer<typeof sumSchema>, number>
  * - `discarded`: it came back, but is not fit for sale.
  * - `kept`: it was credited after it shipped, and the shop does not expect it back.
  */
-const placeSchema = z.enum([
+export const placeSchema = z.enum([
   'toShip',
   'atCounter',
   'withCustomer',

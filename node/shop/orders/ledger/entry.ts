@@ -21,6 +21,11 @@ const shipment = z.int()
 /** The request of a pending refund that has this outcome. It is null if an old entry does not tell which. */
 const request = link.nullable()
 
+/** The id of a customer's request for a return, and some of its units. */
+const claimSchema = z.object({ id: text(), lines: unitsSchema })
+/** Units of an order that a return request has claimed. */
+export type Claim = z.infer<typeof claimSchema>
+
 const crediting = {
   /** What the entry takes off the order. */
   credit: creditSchema.optional(),
@@ -29,6 +34,8 @@ const crediting = {
   isReturn: flag,
   /** The credited units that the customer has yet to send back. */
   awaited: unitsSchema.optional(),
+  /** The return requests that the entry settles. Below feature level 5, only the request stored that. */
+  settles: z.array(claimSchema).optional(),
 }
 const voiding = {
   /** The entry whose credit, write-off or `returned` units no longer count. */
@@ -102,6 +109,11 @@ export const entrySchema = z.discriminatedUnion('kind', [
   define(['collected', 'completed'], {}),
   define(['shipment-cancelled', 'tracking-changed'], { shipment }),
   define(['overshipment-restocked'], { shipment, overshipped: unitsSchema }),
+  // The customer asks to return units, or cancels that request. Staff decline, close or reopen it. `claim` has the
+  // units that are unsettled. They stay with the customer, so these entries have no effects.
+  define(['return-requested', 'return-cancelled', 'return-declined', 'return-closed', 'return-reopened'], {
+    claim: claimSchema,
+  }),
   // Units that the entry `returnOf` has `awaited` have arrived, or never will.
   define(['return-received', 'return-waived'], { returnOf: link, returned: unitsSchema, restock }),
   // `return-voided` voids an entry `exchanged`. `return-awaited` voids the arrival or waiver of a return.

@@ -2,7 +2,7 @@
 
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderItems } from '#node/shop/orders/parts.ts'
-import type { HistoryEntry } from './entry.ts'
+import type { HistoryEntry, EntryFields } from './entry.ts'
 import { readOldEffects } from './old-shape/effects-reader.ts'
 import { hasOldShape, readOldEntries } from './old-shape/reader.ts'
 
@@ -34,6 +34,12 @@ export function listEntries(order: LedgerOrder): HistoryEntry[] {
       if (effects) entries[index]!.effects = effects
     return entries
   })
+}
+
+/** Returns the order with more fields in its latest entry, which must not be stored yet. */
+export function withLatest(order: OrderRecord, fields: Pick<EntryFields, 'settles'>): OrderRecord {
+  const entries = listEntries(order)
+  return { ...order, history: entries.with(-1, { ...entries.at(-1)!, ...fields }) }
 }
 
 /** Returns the order with `change` applied to its items, and to the items that it had before each edit. */

@@ -3,7 +3,7 @@
  * of entries, and the API tells those kinds apart by further fields. Programs rely on all of that.
  */
 
-import type { EntryFields, EntryKind, HistoryEntry } from './entry.ts'
+import type { EntryFields, EntryKind, HistoryEntry, Claim } from './entry.ts'
 import { listEvents } from './events.ts'
 import { listEntries, type HasHistory, type LedgerOrder } from './history.ts'
 import { isAborted, isOpenStatus, listSteps } from './ledger.ts'
@@ -12,7 +12,10 @@ import type { OldEntry } from './old-shape/schema.ts'
 /** The name under which an entry is published. */
 export type PublishedName = OldEntry['status']
 /** An entry as the API has it, but with amounts as plain numbers. */
-export type PublishedEntry = Omit<OldEntry, 'wasPending' | 'request'>
+export type PublishedEntry = Omit<OldEntry, 'wasPending' | 'request'> & {
+  settles?: Claim[]
+  returnRequest?: Claim & { action: string }
+}
 
 /** The kinds that are not published under their own name. */
 const published: {
@@ -25,6 +28,11 @@ const published: {
   'tracking-changed': { status: 'changed' },
   'payment-failed': { status: 'changed', isPaymentFailure: true },
   collected: { status: 'changed', isCollected: true },
+  'return-requested': { status: 'changed' },
+  'return-cancelled': { status: 'changed' },
+  'return-declined': { status: 'changed' },
+  'return-closed': { status: 'changed' },
+  'return-reopened': { status: 'changed' },
   repriced: { status: 'edited' },
   'charged-back': { status: 'refunded', isChargeback: true },
   'chargeback-reversed': { status: 'refund-failed', isChargeback: true },
@@ -91,6 +99,7 @@ export function publishHistory(order: LedgerOrder): PublishedEntry[] {
   return listEntries(order).map((entry, index) => {
     const {
       kind,
+      claim,
       effects: _effects,
       request: _request,
       reverses: _reverses,
@@ -100,6 +109,7 @@ export function publishHistory(order: LedgerOrder): PublishedEntry[] {
     const result = { ...publishKind(entry), ...rest } as PublishedEntry
     if (rest.lines) delete result.shipment
     if (kind === 'offset') result.amount = Math.abs(rest.amount!)
+    if (claim) result.returnRequest = { ...claim, action: entry.kind.replace('return-', '') }
     if (keepsLines(order, entry, index)) result.keepsLines = true
     return result
   })

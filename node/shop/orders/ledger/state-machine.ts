@@ -31,9 +31,8 @@ import { orderTotalMax } from '#util/money.ts'
 import { getEditedTotal, getQuote, getRemainder } from './credits.ts'
 import { withPlanned, extendHistory } from './decide.ts'
 import type { HistoryEntry } from './entry.ts'
-import { findLatest, listEventsOf } from './events.ts'
+import { findLatest, listEventsOf, listEvents } from './events.ts'
 import { sumCardPayments } from './gift-cards.ts'
-import { getRevision } from './history.ts'
 import { withHold } from './holds.ts'
 import {
   getCashLedger,
@@ -71,6 +70,11 @@ const historyLengthMax = 1_000_000
  */
 const paidMax = 2 * orderTotalMax
 
+/** Counts the changes to which the limits apply. A customer can't use them up with requests for returns. */
+export function countChanges(order: OrderRecord): number {
+  return listEvents(order).filter((event) => !('claim' in event)).length
+}
+
 /** Returns the order with another history, and the fields that derive from it. */
 function withHistory(order: OrderRecord, history: OrderRecord['history']): OrderRecord {
   const { payment: _payment, awaitsReturn: _awaitsReturn, awaitsPickup: _awaitsPickup, ...rest } = order
@@ -94,6 +98,16 @@ export function withEntry(order: OrderRecord, ...entries: HistoryEntry[]): Order
   for (const entry of entries)
     history = extendHistory(history === order.history ? order : { ...order, history }, entry)
   return withHistory(order, history)
+}
+
+/** Returns the entry that records a planned change. `made` says when, and by whom. */
+export function toEntry(
+  change: OrderChange,
+  plan: Plan,
+  made: Pick<HistoryEntry, 'at' | 'by'> = { at: '', by: 'admin' },
+): HistoryEntry {
+  const { to, reference, restock } = change
+  return { kind: to, ...made, reference, restock, ...plan } as HistoryEntry
 }
 
 /** Returns an order's lines and their prices. */
@@ -398,9 +412,11 @@ function isWholeRefund(change: OrderChange, order: OrderRecord): boolean {
 }
 
 /** Returns why an order's history is too long for another edit, or null. */
-export function findSizeProblem({ history }: OrderRecord): Message | null {
-  if (history.length >= changesMax) return tooManyChanges
-  return JSON.stringify(history).length > historyLengthMax ? 'the order is too large for another edit' : null
+export function findSizeProblem(order: OrderRecord): Message | null {
+  if (countChanges(order) >= changesMax) return tooManyChanges
+  return JSON.stringify(order.history).length > historyLengthMax
+    ? 'the order is too large for another edit'
+    : null
 }
 
 function isWithinLimit(change: OrderChange, order: OrderRecord): boolean {
@@ -415,7 +431,7 @@ function isWithinLimit(change: OrderChange, order: OrderRecord): boolean {
   ].includes(change.to)
   const isUndo = ['reopened', 'voided', 'refund-voided', 'shipment-cancelled'].includes(change.to)
   const max = isUnavoidable || change.hasLeft ? unavoidableChangesMax : isUndo ? undoneChangesMax : changesMax
-  return getRevision(order) < max || isWholeRefund(change, order)
+  return countChanges(order) < max || isWholeRefund(change, order)
 }
 
 /** Plans a change to `credited` or `refunded`, and what it means for the units that have shipped. */

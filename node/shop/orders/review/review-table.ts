@@ -28,13 +28,15 @@ export class ReviewTable extends Table {
   }
 
   /**
-   * Returns all orders for which the shop owes goods or money, or awaits the rest of a payment. It is not
-   * bounded.
+   * Returns all orders for which the shop owes goods or money, or awaits a return or the rest of a payment. It is
+   * not bounded, and may name an order twice.
    */
   listUnfinished(): OrderId[] {
     const sql = `SELECT id FROM orders INDEXED BY orders_by_status WHERE status IN ('placed', 'paid')
       UNION ALL SELECT id FROM orders INDEXED BY orders_by_payment
-        WHERE ${valueOf('payment')} IN ('refund-due', 'partially-paid', 'repayment-due')`
+        WHERE ${valueOf('payment')} IN ('refund-due', 'partially-paid', 'repayment-due')
+      UNION ALL SELECT id FROM orders INDEXED BY orders_awaiting_pickup WHERE ${typeOf('awaitsPickup')} = 'true'
+      UNION ALL SELECT id FROM orders INDEXED BY orders_awaiting_return WHERE ${typeOf('awaitsReturn')} = 'true'`
     return this.connection.column<OrderId>(sql)
   }
 

@@ -33,11 +33,20 @@ test.for(['a code', 'a reduction', 'goodwill'])(
   },
 )
 
-test('an order that an exchange has ended below feature level 4 stays ended, because its stock was released', () => {
+test('an order that an exchange has ended below feature level 4 stays ended, and goes to staff', () => {
   const shop = new LedgerShop({ shippingRates: [] })
-  const id = sellFreeMug(shop, 'a code')
-  shop.exchange(id, { M: 1 })
-  const order = shop.get(id)
-  const history = publishHistory(order).map((entry) => ({ ...entry, keepsLines: undefined }))
-  expect(getLedger({ ...order, history }).status).toBe('refunded')
+  const rows = shop.voter.shop
+  rows.setClusterLevel({ ...rows.clusterLevel()!, level: 4 })
+  const [id, other] = [sellFreeMug(shop, 'a code'), sellFreeMug(shop, 'a reduction')]
+  for (const one of [id, other]) shop.exchange(one, { M: 1 })
+  const history = publishHistory(shop.get(id)).map((entry) => ({ ...entry, keepsLines: undefined }))
+  rows.transaction(({ orders }) => orders.rewrite({ ...shop.get(id), status: 'refunded', history }, null))
+  expect(getLedger(shop.get(id)).status).toBe('refunded')
+
+  rows.setClusterLevel({ ...rows.clusterLevel()!, level: 5 })
+  shop.run({ kind: 'orders.fill-facts' })
+  const listUnresolved = () => rows.orders.page({ open: 'unresolved', limit: 10 }).items
+  expect(listUnresolved()).toMatchObject([{ id, holds: ['ended-early'] }])
+  shop.run({ kind: 'order.release-hold', order: id, hold: 'ended-early' })
+  expect(listUnresolved()).toEqual([])
 })

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { toOldShape } from '#node/shop/orders/ledger/old-shape/encoder.ts'
 import { addCourse, asAdmin, fetchFrom, guest, type TestNode } from '#test/fixtures/shop.ts'
 import { AdminClient } from '#test/http/admin-client.ts'
 import { contact, mailingShop, order } from '#test/http/shop/mail/mailbox.ts'
@@ -64,7 +65,7 @@ test('admin pages and exports still work with the huge order totals that release
   const other = await order(app)
   for (const one of [id, other.id]) {
     host.stores.shop.transaction(({ orders }) => {
-      const { quote: _quote, ...small } = orders.get(one)!
+      const { quote: _quote, ...small } = toOldShape(orders.get(one)!)
       const line = { ...small.lines[0]!, quantity: 1_000_000, unitPrice: priceAmountMax }
       orders.rewrite({ ...small, lines: Array.from({ length: 9 }, () => line), total: 9e15 }, null)
     })

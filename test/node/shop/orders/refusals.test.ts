@@ -13,7 +13,7 @@ const personal = { contact: { name: 'Ada Lovelace' }, note: 'n'.repeat(2_000) }
 /** The whole intent of this cart has more than 10 kB. */
 const sizeBytesMax = 1_600
 /** An entry has the order's row, and also those of its event and its counters. */
-const entrySizeBytesMax = 3_000
+const entrySizeBytesMax = 3_100
 
 async function newCustomerWithLargeCart(): Promise<Customer> {
   const customer = await newCustomer()

@@ -31,160 +31,164 @@ function createTally() {
   return { removed: 0, cancelled: 0, returned: 0, awaited: 0, restocked: 0, discarded: 0, givenBack: 0 }
 }
 
-/** One replay of a history, in which some entries don't count. */
-class Replay {
-  #status: OrderStatus = 'pending'
-  readonly #money = createSums()
-  #creditedUnits = 0
-  readonly #versions: OrderItems[]
-  readonly #shipments: Shipment[] = []
-  /** For each line: `returned` counts all units that were credited after they shipped, wherever they are now. */
-  #tallies: ReturnType<typeof createTally>[] = []
-  readonly #hasCounter: boolean
+/** The state of one replay of a history. */
+type Replay = {
+  status: OrderStatus
+  readonly money: Sums
+  creditedUnits: number
+  /** The order's current items, followed by those after each later edit. */
+  readonly versions: OrderItems[]
+  readonly shipments: Shipment[]
+  /** For each line. `returned` counts all units that were credited after they shipped, wherever they are now. */
+  tallies: ReturnType<typeof createTally>[]
+  /** Whether a shipment waits until it is collected. */
+  readonly hasCounter: boolean
+}
 
-  /** `versions` are the order's items before each edit, followed by its last items. */
-  constructor(versions: readonly OrderItems[], hasCounter: boolean) {
-    this.#versions = [...versions]
-    this.#hasCounter = hasCounter
+function startReplay(versions: readonly OrderItems[], hasCounter: boolean): Replay {
+  return {
+    status: 'pending',
+    money: createSums(),
+    creditedUnits: 0,
+    versions: [...versions],
+    shipments: [],
+    tallies: [],
+    hasCounter,
   }
+}
 
-  get #items(): OrderItems {
-    return this.#versions[0]!
-  }
+function getTally({ tallies }: Replay, line: number) {
+  return (tallies[line] ??= createTally())
+}
 
-  #tally(line: number) {
-    return (this.#tallies[line] ??= createTally())
-  }
+function countShipped(replay: Replay, pick: (shipment: Shipment) => Units): number[] {
+  const counts = replay.versions[0]!.lines.map(() => 0)
+  for (const shipment of replay.shipments)
+    if (!shipment.isCancelled) for (const { line, quantity } of pick(shipment)) counts[line]! += quantity
+  return counts
+}
 
-  #countShipped(pick: (shipment: Shipment) => Units): number[] {
-    const counts = this.#items.lines.map(() => 0)
-    for (const shipment of this.#shipments)
-      if (!shipment.isCancelled) for (const { line, quantity } of pick(shipment)) counts[line]! += quantity
-    return counts
-  }
+function post(replay: Replay, { status, amount, credit, wasPending }: OldEntry): void {
+  const money = replay.money
+  const { total } = replay.versions[0]!
+  money.credited =
+    status === 'cancelled' || status === 'refused' ? total : money.credited + (credit?.total ?? 0)
+  replay.creditedUnits += countUnits(credit?.lines)
+  if (amount === undefined) return
+  if (status === 'paid' || status === 'payment-voided') money.paid += status === 'paid' ? amount : -amount
+  if (status === 'refunded') money.refunded += amount
+  if (status === 'refund-failed' && !wasPending) money.refunded -= amount
+  if (status === 'refund-requested') money.refunding += amount
+  if (wasPending) money.refunding -= amount
+  if (status === 'written-off') money.writtenOff += amount
+  if (amount === 0) money.zeroPayments += status === 'paid' || status === 'refund-failed' ? 1 : -1
+}
 
-  #post({ status, amount, credit, wasPending }: OldEntry): void {
-    const money = this.#money
-    const { total } = this.#items
-    money.credited =
-      status === 'cancelled' || status === 'refused' ? total : money.credited + (credit?.total ?? 0)
-    this.#creditedUnits += countUnits(credit?.lines)
-    if (amount === undefined) return
-    if (status === 'paid' || status === 'payment-voided') money.paid += status === 'paid' ? amount : -amount
-    if (status === 'refunded') money.refunded += amount
-    if (status === 'refund-failed' && !wasPending) money.refunded -= amount
-    if (status === 'refund-requested') money.refunding += amount
-    if (wasPending) money.refunding -= amount
-    if (status === 'written-off') money.writtenOff += amount
-    if (amount === 0) money.zeroPayments += status === 'paid' || status === 'refund-failed' ? 1 : -1
-  }
+function deriveStatus(replay: Replay, entry: OldEntry, balance: number): OrderStatus {
+  const { status: name } = entry
+  const before = replay.status
+  const { paid, refunded, credited, zeroPayments } = replay.money
+  const { total, lines } = replay.versions[0]!
+  const hasUnits = replay.creditedUnits < countUnits(lines)
+  const isPassing = entry.exchange && (before === 'shipped' || entry.keepsLines) && hasUnits
+  const isAllRefunded = name === 'refunded' && paid === refunded && zeroPayments === 0
+  if (before === 'cancelled' && entry.giftCards !== undefined && entry.by === 'system') return before
+  if (credited === total && isAllRefunded && !isPassing) return 'refunded'
+  if (name === 'pending' || name === 'placed' || name === 'refused') return name
+  if (name === 'shipped' || name === 'cancelled') return name
+  const isUnshipping = entry.isUnshipping ?? (name === 'shipment-cancelled' && !entry.overshipped)
+  if (!isOpen(before) && !isUnshipping) return before
+  const isCrediting = ['credited', 'refunded', 'refund-requested', 'edited'].includes(name)
+  const hasShipment = replay.shipments.some((one) => !one.isCancelled && one.lines.length > 0)
+  if (isCrediting && credited === total && !hasUnits && !hasShipment) return 'cancelled'
+  return balance <= 0 && total + zeroPayments + paid > 0 ? 'paid' : 'placed'
+}
 
-  #deriveStatus(entry: OldEntry, balance: number): OrderStatus {
-    const { status: name } = entry
-    const before = this.#status
-    const { paid, refunded, credited, zeroPayments } = this.#money
-    const { total, lines } = this.#items
-    const hasUnits = this.#creditedUnits < countUnits(lines)
-    const isPassing = entry.exchange && (before === 'shipped' || entry.keepsLines) && hasUnits
-    const isAllRefunded = name === 'refunded' && paid === refunded && zeroPayments === 0
-    if (before === 'cancelled' && entry.giftCards !== undefined && entry.by === 'system') return before
-    if (credited === total && isAllRefunded && !isPassing) return 'refunded'
-    if (name === 'pending' || name === 'placed' || name === 'refused') return name
-    if (name === 'shipped' || name === 'cancelled') return name
-    const isUnshipping = entry.isUnshipping ?? (name === 'shipment-cancelled' && !entry.overshipped)
-    if (!isOpen(before) && !isUnshipping) return before
-    const isCrediting = ['credited', 'refunded', 'refund-requested', 'edited'].includes(name)
-    const hasShipment = this.#shipments.some((one) => !one.isCancelled && one.lines.length > 0)
-    if (isCrediting && credited === total && !hasUnits && !hasShipment) return 'cancelled'
-    return balance <= 0 && total + zeroPayments + paid > 0 ? 'paid' : 'placed'
+function creditUnits(
+  replay: Replay,
+  { credit, restock, isReturn }: OldEntry,
+  wasOpen: boolean,
+  isEnd: boolean,
+): void {
+  const shipped = countShipped(replay, ({ lines }) => lines)
+  const named = shipped.map(() => 0)
+  for (const { line, quantity } of credit?.lines ?? []) named[line]! += quantity
+  for (const [line, { quantity, isGift }] of replay.versions[0]!.lines.entries()) {
+    const tally = getTally(replay, line)
+    const unshipped = wasOpen ? quantity - tally.removed - Math.max(tally.returned, shipped[line]!) : 0
+    const returned = isReturn && !isGift ? named[line]! : Math.max(0, named[line]! - unshipped)
+    const removed = named[line]! - returned
+    const cancelled = isEnd ? unshipped - removed : 0
+    tally.removed += removed
+    tally.cancelled += cancelled
+    tally.returned += returned
+    if (restock) tally.restocked += returned
+    if (restock !== false || (isReturn && isGift)) tally.givenBack += removed + cancelled
   }
+}
 
-  #credit({ credit, restock, isReturn }: OldEntry, wasOpen: boolean, isEnd: boolean): void {
-    const shipped = this.#countShipped(({ lines }) => lines)
-    const named = shipped.map(() => 0)
-    for (const { line, quantity } of credit?.lines ?? []) named[line]! += quantity
-    for (const [line, { quantity, isGift }] of this.#items.lines.entries()) {
-      const tally = this.#tally(line)
-      const unshipped = wasOpen ? quantity - tally.removed - Math.max(tally.returned, shipped[line]!) : 0
-      const returned = isReturn && !isGift ? named[line]! : Math.max(0, named[line]! - unshipped)
-      const removed = named[line]! - returned
-      const cancelled = isEnd ? unshipped - removed : 0
-      tally.removed += removed
-      tally.cancelled += cancelled
-      tally.returned += returned
-      if (restock) tally.restocked += returned
-      if (restock !== false || (isReturn && isGift)) tally.givenBack += removed + cancelled
-    }
+function moveGoods(replay: Replay, entry: OldEntry): void {
+  const { status, lines, overshipped, restock } = entry
+  for (const { line, quantity } of entry.awaited ?? []) getTally(replay, line).awaited += quantity
+  for (const { line, quantity } of entry.returned ?? []) {
+    getTally(replay, line).awaited -= quantity
+    if (status === 'return-received') getTally(replay, line)[restock ? 'restocked' : 'discarded'] += quantity
   }
+  if (lines)
+    replay.shipments.push({
+      lines,
+      overshipped: overshipped ?? [],
+      isCancelled: false,
+      isWaiting: replay.hasCounter,
+    })
+  if (entry.isCollected) for (const shipment of replay.shipments) shipment.isWaiting = false
+  if (status !== 'shipment-cancelled') return
+  const shipment = replay.shipments[entry.shipment! - 1]!
+  if (overshipped) shipment.overshipped = []
+  else shipment.isCancelled = true
+}
 
-  #moveGoods(entry: OldEntry): void {
-    const { status, lines, overshipped, restock } = entry
-    for (const { line, quantity } of entry.awaited ?? []) this.#tally(line).awaited += quantity
-    for (const { line, quantity } of entry.returned ?? []) {
-      this.#tally(line).awaited -= quantity
-      if (status === 'return-received') this.#tally(line)[restock ? 'restocked' : 'discarded'] += quantity
-    }
-    if (lines)
-      this.#shipments.push({
-        lines,
-        overshipped: overshipped ?? [],
-        isCancelled: false,
-        isWaiting: this.#hasCounter,
-      })
-    if (entry.isCollected) for (const shipment of this.#shipments) shipment.isWaiting = false
-    if (status !== 'shipment-cancelled') return
-    const shipment = this.#shipments[entry.shipment! - 1]!
-    if (overshipped) shipment.overshipped = []
-    else shipment.isCancelled = true
+/** Applies the next entry. Returns whether it may have changed a count of units. */
+function apply(replay: Replay, entry: OldEntry): boolean {
+  const money = replay.money
+  const before = replay.status
+  if (entry.status === 'edited') {
+    replay.versions.shift()
+    money.zeroPayments = 0
+    if (!entry.keepsLines) [money.credited, replay.creditedUnits, replay.tallies] = [0, 0, []]
   }
+  post(replay, entry)
+  const balance = replay.versions[0]!.total - money.credited - money.paid + money.refunded
+  const status = (replay.status = deriveStatus(replay, entry, balance))
+  money.writtenOff = isOpen(status) ? 0 : Math.min(money.writtenOff, Math.max(0, balance))
+  const isEnd = isOpen(before) && (status === 'cancelled' || status === 'refunded')
+  if (isEnd || entry.credit) creditUnits(replay, entry, isOpen(before), isEnd)
+  moveGoods(replay, entry)
+  return isOpen(before) !== isOpen(status) || entry.credit !== undefined || entry.amount === undefined
+}
 
-  /** Applies the next entry. Returns whether it may have changed a count of units. */
-  apply(entry: OldEntry): boolean {
-    const money = this.#money
-    const before = this.#status
-    if (entry.status === 'edited') {
-      this.#versions.shift()
-      money.zeroPayments = 0
-      if (!entry.keepsLines) [money.credited, this.#creditedUnits, this.#tallies] = [0, 0, []]
-    }
-    this.#post(entry)
-    const balance = this.#items.total - money.credited - money.paid + money.refunded
-    const status = (this.#status = this.#deriveStatus(entry, balance))
-    money.writtenOff = isOpen(status) ? 0 : Math.min(money.writtenOff, Math.max(0, balance))
-    const isEnd = isOpen(before) && (status === 'cancelled' || status === 'refunded')
-    if (isEnd || entry.credit) this.#credit(entry, isOpen(before), isEnd)
-    this.#moveGoods(entry)
-    return isOpen(before) !== isOpen(status) || entry.credit !== undefined || entry.amount === undefined
+function count(replay: Replay): Counts {
+  const { lines } = replay.versions[0]!
+  const counts = createCounts(lines.length)
+  const shipped = countShipped(replay, (one) => one.lines)
+  const waiting = countShipped(replay, (one) => (one.isWaiting ? one.lines : []))
+  counts.overshipped = countShipped(replay, (one) => one.overshipped)
+  for (const [line, { quantity, requiresShipping }] of lines.entries()) {
+    const { removed, cancelled, returned, awaited, restocked, discarded, givenBack } = getTally(replay, line)
+    const left = quantity - removed - cancelled - returned
+    const unshipped = requiresShipping === false ? left : quantity - removed - shipped[line]!
+    const toShip = (counts.toShip[line] = isOpen(replay.status) ? unshipped : 0)
+    counts.atCounter[line] = Math.min(waiting[line]!, left - toShip)
+    counts.withCustomer[line] = left - toShip - counts.atCounter[line]
+    counts.awaited[line] = awaited
+    counts.removed[line] = removed
+    counts.cancelled[line] = cancelled
+    counts.restocked[line] = restocked
+    counts.discarded[line] = discarded
+    counts.kept[line] = returned - awaited - restocked - discarded
+    counts.stock[line] = givenBack + restocked - quantity - counts.overshipped[line]!
   }
-
-  #count(): Counts {
-    const { lines } = this.#items
-    const counts = createCounts(lines.length)
-    const shipped = this.#countShipped((one) => one.lines)
-    const waiting = this.#countShipped((one) => (one.isWaiting ? one.lines : []))
-    counts.overshipped = this.#countShipped((one) => one.overshipped)
-    for (const [line, { quantity, requiresShipping }] of lines.entries()) {
-      const { removed, cancelled, returned, awaited, restocked, discarded, givenBack } = this.#tally(line)
-      const left = quantity - removed - cancelled - returned
-      const unshipped = requiresShipping === false ? left : quantity - removed - shipped[line]!
-      const toShip = (counts.toShip[line] = isOpen(this.#status) ? unshipped : 0)
-      counts.atCounter[line] = Math.min(waiting[line]!, left - toShip)
-      counts.withCustomer[line] = left - toShip - counts.atCounter[line]
-      counts.awaited[line] = awaited
-      counts.removed[line] = removed
-      counts.cancelled[line] = cancelled
-      counts.restocked[line] = restocked
-      counts.discarded[line] = discarded
-      counts.kept[line] = returned - awaited - restocked - discarded
-      counts.stock[line] = givenBack + restocked - quantity - counts.overshipped[line]!
-    }
-    return counts
-  }
-
-  /** Returns the current state. It has the given `units`, if the caller knows that those have not changed. */
-  getState(units = this.#count()): State {
-    return { status: this.#status, money: { ...this.#money } satisfies Sums, units }
-  }
+  return counts
 }
 
 /** Returns the entries as a replay of exactly these entries saw them, without what a later one has undone. */
@@ -203,20 +207,19 @@ function omitUndone(history: readonly OldEntry[]): OldEntry[] {
 /** Returns the state after each entry. With `hasCounter`, a shipment waits until it is collected. */
 function listStates(order: OrderItems, history: readonly OldEntry[], hasCounter: boolean): State[] {
   const versions = [...history.flatMap(({ previous }) => previous ?? []), order]
-  let replay = new Replay(versions, hasCounter)
+  let replay = startReplay(versions, hasCounter)
   let units = createCounts(0)
   let isPlaced = false
   return history.map((entry, index) => {
     isPlaced ||= entry.status === 'placed'
     const isUndoing = entry.voids !== undefined || entry.status === 'reopened'
     if (isUndoing) {
-      replay = new Replay(versions, hasCounter)
-      for (const earlier of omitUndone(history.slice(0, index + 1)).slice(0, -1)) replay.apply(earlier)
+      replay = startReplay(versions, hasCounter)
+      for (const earlier of omitUndone(history.slice(0, index + 1)).slice(0, -1)) apply(replay, earlier)
     }
-    const hasMoved = replay.apply(entry) || isUndoing
-    const state = replay.getState(hasMoved && isPlaced ? undefined : units)
-    units = state.units
-    return state
+    const hasMoved = apply(replay, entry) || isUndoing
+    if (hasMoved && isPlaced) units = count(replay)
+    return { status: replay.status, money: { ...replay.money }, units }
   })
 }
 

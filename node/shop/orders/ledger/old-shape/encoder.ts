@@ -21,7 +21,7 @@ export function toOldShape(order: OrderRecord, stored?: OrderRecord): OrderRecor
   if (hasOldShape(order.history)) return order
   const entries: EntryFields[] = order.history
   const kept = stored && hasOldShape(stored.history) ? stored.history : []
-  const history = publishHistory(order).map((entry, index): OldEntry => {
+  const history = publishHistory(order).map(({ settles: _settles, ...entry }, index): OldEntry => {
     const { request } = entries[index]!
     if (index < kept.length || request === undefined) return kept[index] ?? entry
     const isByStaff = request !== null && entries[request]!.by !== 'system'

@@ -32,13 +32,13 @@ export type OrderAmount = InOrderCurrency<number>
 /** Validates a price that staff enter. */
 export const catalogAmountSchema: z.ZodType<CatalogAmount, number> = priceAmountSchema
 
+/** The error for a text that is no valid percentage. */
+export const percentExpected = 'must be a percentage from 0 to 100 with at most four decimals, such as 8.875'
+
 /**
  * Validates a percentage from 0 to 100 as exact decimal text: at most four decimals, and no trailing zeros.
  */
-export const percentSchema = text().regex(
-  /^(?:100|(?:0|[1-9]\d?)(?:\.\d{0,3}[1-9])?)$/,
-  'must be a percentage from 0 to 100 with at most four decimals, such as 8.875',
-)
+export const percentSchema = text().regex(/^(?:100|(?:0|[1-9]\d?)(?:\.\d{0,3}[1-9])?)$/, percentExpected)
 
 /** Removes the leading and trailing zeros of a decimal number, so that `19.0` and `19` are the same rate. */
 export function normalizePercent(percent: string): string {

@@ -28,11 +28,13 @@ import {
 import { toQueryString } from '#http/core/ui/format.ts'
 import type { FormValues } from '#http/core/ui/forms/fields.ts'
 import { buttonForm } from '#http/core/ui/forms/form-page.ts'
-import { formatDecimal, getAmountFormat, readAmount, readPercent } from '#http/core/ui/forms/numbers.ts'
+import { formatDecimal, getAmountFormat, readTypedAmount } from '#http/core/ui/forms/numbers.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import { translateMessage } from '#http/core/ui/i18n/errors.ts'
 import { formatPrice } from '#http/core/ui/i18n/price.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
+import { isRefusal } from '#http/core/values/numbers.ts'
+import { readPercent } from '#http/core/values/rates.ts'
 import { readSaleEnd, readSaleStart } from '#http/shop/catalog/admin/sale-end.ts'
 import { listTaxClassChoices, parseTaxClassChoice } from '#http/shop/catalog/admin/tax-classes.ts'
 import { productLink } from '#http/shop/catalog/paths.ts'
@@ -127,14 +129,13 @@ export const bulkForm = productSelectionForms.fill({
 })
 
 /**
- * Parses a signed price to minor units.
+ * Parses a price, or with `isSigned` a change of a price, to minor units.
  * @throws `invalid-request`
  */
-function parseSignedAmount(shop: AppContext, text: string): number {
-  const { locale, digits } = getAmountFormat(shop)
-  const amount = readAmount(text.replace(/^[-−+]/, ''), locale, digits)
+function parseAmount(shop: AppContext, text: string, isSigned: boolean): number {
+  const amount = readTypedAmount(text, getAmountFormat(shop), { isSigned })
   if (typeof amount === 'string') throw invalidRequest(text === '' ? t('enter an amount') : amount)
-  return /^[-−]/.test(text) ? -amount : amount
+  return amount
 }
 
 /**
@@ -156,18 +157,20 @@ function parseChange(shop: AppContext, inputs: Action): unknown {
   const { action, value } = inputs
   const taxClass = parseTaxClassChoice(action)
   if (taxClass !== null) return { kind: 'tax-class', taxClass: taxClass || null }
-  const percent = readPercent(value)
+  const read = readPercent({ text: value }, true)
   switch (action) {
     case 'price-percent':
-      if (!/^-?\d+(\.\d+)?$/.test(percent))
+      if (isRefusal(read))
         throw invalidRequest(
           t('enter a percentage such as -10 or {example}', {
             example: formatDecimal('7.5', shop.i18n.locale),
           }),
         )
-      return { kind: action, percent: Number(percent) }
+      return { kind: action, percent: Number(read.percent) }
     case 'sale-start': {
-      const discount = /^-?\d+(\.\d\d?)?$/.test(percent) ? Math.abs(Number(percent)) : 0
+      // Both 20 and -20 mean 20% off, but +20 asks for higher prices.
+      const isDiscount = !isRefusal(read) && read.sign !== '+' && !/\.\d{3}/.test(read.percent)
+      const discount = isDiscount ? Math.abs(Number(read.percent)) : 0
       if (discount === 0 || discount > 100) throw invalidRequest(t('enter a discount in percent, such as 20'))
       return { kind: action, percent: discount, ...parseSaleOptions(shop, inputs) }
     }
@@ -182,7 +185,7 @@ function parseChange(shop: AppContext, inputs: Action): unknown {
       return { kind: 'taxable', taxable: action === 'taxable' }
     case 'price-add':
     case 'price-set':
-      return { kind: action, amount: parseSignedAmount(shop, value) }
+      return { kind: action, amount: parseAmount(shop, value, action === 'price-add') }
     default:
       return { kind: 'status', status: action }
   }
@@ -210,7 +213,8 @@ const filterParsers = new Map<string, (text: string) => unknown>([
 ])
 
 function describeAction(shop: AppContext, action: string, value: string): string {
-  const percent = formatDecimal(readPercent(value), shop.i18n.locale)
+  const read = readPercent({ text: value }, true)
+  const percent = isRefusal(read) ? value : formatDecimal(read.percent, shop.i18n.locale)
   if (action === 'price-percent') return t('Adjust prices by {percent}%', { percent })
   if (action === 'sale-start') return t('Start a sale by {percent}%', { percent })
   return t(actions.find(([name]) => name === action)?.[1] ?? msg('Set tax class'))

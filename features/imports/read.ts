@@ -92,6 +92,7 @@ async function* readCsvChanges(
     findBySku: (sku) => catalog.variantsBySkuInAnyCase(sku, 2).map((variant) => variant.handle),
     nowMs: shop.now(),
     timeZone,
+    taxClasses: shop.node.quotes.taxClasses(),
     locale,
   }
   await using rows = await Spool.open()

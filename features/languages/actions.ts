@@ -7,6 +7,7 @@ import { queryTextLengthMax } from '#http/core/limits.ts'
 import type { AdminVisit } from '#http/core/routes/admin-page.ts'
 import { requireFreshLogin } from '#http/core/routes/fresh-login.ts'
 import { pageQuery } from '#http/core/routes/request-schemas.ts'
+import { nameLanguage } from '#http/core/ui/i18n/admin.ts'
 import { validateMessage } from '#http/core/ui/i18n/check.ts'
 import { descriptionLengthMax } from '#node/shop/catalog/product.ts'
 import { legalPageKinds } from '#node/shop/content/legal.ts'
@@ -75,7 +76,10 @@ function checkLanguage(shop: AppContext, locale: string, isPublished: boolean): 
     return withValues('the shop already has a page at /{segment}', { segment })
   const pages = isPublished ? listUntranslatedLegalPages(shop, locale) : []
   if (pages.length === 0) return null
-  return withValues('translate these legal pages before you publish {locale}: {pages}', { locale, pages })
+  return withValues('translate these legal pages before you publish {language}: {pages}', {
+    language: nameLanguage(locale),
+    pages,
+  })
 }
 
 /**

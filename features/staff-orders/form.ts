@@ -1,6 +1,7 @@
 /** The form with which staff create, edit or exchange an order. All its state is in its fields. */
 
 import { randomUUID } from 'node:crypto'
+import { mapValues } from 'es-toolkit/object'
 import { noteLengthMax, pickAddress } from '#crdt/order-details.ts'
 import type { Customer } from '#features/customers/node/customer.ts'
 import type { AppContext } from '#http/core/context.ts'
@@ -232,8 +233,14 @@ function readCustomer(shop: AppContext, typed: FormValues, email: string | undef
   const { address, errors } = validateAddress(admin, typed)
   const billing = validateBilling(admin, typed, address.country)
   const isNeeded = (name: string): boolean => name === 'name' || Boolean(typed[name]?.trim())
+  // The draft has no invalid field, because its schema would refuse even a preview.
+  const valid = { ...typed, ...mapValues({ ...errors, ...billing.errors }, () => '') }
   return {
-    contact: { ...address, ...omitUndefined({ email }), ...billing.billing },
+    contact: {
+      ...validateAddress(admin, valid).address,
+      ...omitUndefined({ email }),
+      ...validateBilling(admin, valid, address.country).billing,
+    },
     customerErrors: {
       ...Object.fromEntries(Object.entries(errors).filter(([name]) => isNeeded(name))),
       ...billing.errors,

@@ -17,10 +17,11 @@ import { plainText } from '#http/core/ui/description/plain-text.ts'
 import { safeDescription } from '#http/core/ui/description/sanitize.ts'
 import { findUnsupportedMarkup } from '#http/core/ui/description/unsupported.ts'
 import { slugify } from '#http/core/ui/format.ts'
-import { toPlainText } from '#http/core/ui/forms/typed-text.ts'
-import { parsePrice } from '#http/core/ui/i18n/price.ts'
 import { imageUrl } from '#http/core/ui/image.ts'
 import { markdownToHtml } from '#http/core/ui/markdown.ts'
+import { parseNumeral } from '#http/core/values/numbers.ts'
+import { toPlainText } from '#http/core/values/plain-text.ts'
+import { findTitleUnit } from '#http/core/values/units.ts'
 import { accountBody } from '#http/shop/accounts/schemas.ts'
 import { findRegion } from '#http/shop/addresses/regions.ts'
 import { productPatchBody, productsQuery } from '#http/shop/catalog/schemas.ts'
@@ -67,6 +68,7 @@ async function readProducts(csv: string): Promise<void> {
     findBySku: () => [],
     locale: 'en',
     timeZone: 'UTC',
+    taxClasses: [],
     nowMs: 0,
     deletesVariants: false,
     isChosen: false,
@@ -179,7 +181,8 @@ describe('linear time', () => {
       ignoreRejection(() => check(accountBody, { email: `${text}@b.org`, password: text }, 'body'))
       ignoreRejection(() => checkQuery({ q: text, category: text, cursor: text }, productsQuery))
       ignoreRejection(() => checkQuery({ from: text, to: text, number: text }, adminOrdersQuery))
-      ignoreRejection(() => parsePrice(text, 2))
+      parseNumeral(text)
+      findTitleUnit(text)
       ignoreRejection(() => parseStaffName(text))
     })
   })

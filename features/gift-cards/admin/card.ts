@@ -140,7 +140,7 @@ const editor = new Editor({
         ['-1', t('card|Take off')],
         ['1', t('card|Add')],
       ]),
-      amount: new InputTypes(format).money(t('Amount')),
+      amount: new InputTypes(format).money(t('Amount'), { isPositive: true }),
       note: noteInput(input),
     }
   },

@@ -27,12 +27,13 @@ import { toQueryString } from '#http/core/ui/format.ts'
 import { editPages, settingPages } from '#http/core/ui/forms/editor.ts'
 import { section, untitledSection, type Content } from '#http/core/ui/forms/fields.ts'
 import { doneNotice } from '#http/core/ui/forms/form-page.ts'
-import { readAmount } from '#http/core/ui/forms/numbers.ts'
+import { readTypedAmount } from '#http/core/ui/forms/numbers.ts'
 import { attempt } from '#http/core/ui/forms/submission.ts'
 import { linkTo, msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
 import type { View } from '#http/core/ui/layouts/layout.ts'
 import { giftCardSetting } from '#node/shop/catalog/gift-cards.ts'
 import { invalidField } from '#util/field-errors.ts'
+import { orderTotalMax } from '#util/money.ts'
 import { cardHref, listPath, nameCard, noteInput, seeCode, statusBadge, toReference } from './card.ts'
 
 const settingsPath = '/admin/gift-card-settings'
@@ -89,9 +90,10 @@ async function search(visit: AdminVisit): Promise<View | Response> {
 }
 
 function parseAmount({ node, i18n }: AppContext, typed: string, currency: string): number {
-  const amount = readAmount(typed, i18n.locale, node.currency.resolve(currency).digits)
-  if (typeof amount === 'number' && amount > 0) return amount
-  throw invalidField('amount', t('Enter an amount above 0.'))
+  const format = { ...node.currency.resolve(currency), locale: i18n.locale }
+  const amount = readTypedAmount(typed, format, { isPositive: true, max: orderTotalMax })
+  if (typeof amount === 'string') throw invalidField('amount', amount)
+  return amount
 }
 
 const issuePages = editPages({

@@ -2,13 +2,11 @@
 
 import { hash, randomUUID } from 'node:crypto'
 import type { AppContext } from '#http/core/context.ts'
-import { readAmount } from '#http/core/csv/amounts.ts'
+import { readAmountCell } from '#http/core/csv/amounts.ts'
 import {
   createCurrencyReader,
   currencyTitles,
-  isCurrencyCode,
   isMinorUnit,
-  namesCurrency,
   type CurrencyReader,
 } from '#http/core/csv/currencies.ts'
 import { createRepeatCheck } from '#http/core/csv/find-header.ts'
@@ -25,8 +23,10 @@ import {
 import { beginsWithTotalWord, endsWithTotalWord, isTotalWord } from '#http/core/csv/totals.ts'
 import { emailField } from '#http/core/routes/request-schemas.ts'
 import { msg } from '#http/core/ui/i18n/admin.ts'
+import { isCurrency, isCurrencyCode, namesCurrency } from '#http/core/values/currencies.ts'
+import { isRefusal } from '#http/core/values/numbers.ts'
 import type { SoukError } from '#util/errors.ts'
-import { isMessage, nested, withValues, type Message } from '#util/message.ts'
+import { nested, withValues, type Message } from '#util/message.ts'
 import { isEndedWord, readStatus, type Now, type StatusField } from './status.ts'
 import { findWholeCodes, toPlainCode } from './whole-codes.ts'
 
@@ -206,19 +206,21 @@ class CardReader {
       .filter((code) => stated.every((text) => namesCurrency(text, code)))
     // The shop's own currency comes first, and applies if the file states none.
     const [currency = currencies.own().code] = fitting
-    const read = readAmount(this.#table, row, this.#columns.balance, currencies.resolve(currency))
-    if (isMessage(read)) throw row.toError('the balance is not an amount of money, or is negative')
+    const read = readAmountCell(this.#table, row, this.#columns.balance, currencies.resolve(currency))
+    const unclear = withValues(
+      'the balance is not clearly in one of the shop’s currencies, which are {codes}',
+      {
+        codes: currencies.listOffered(),
+      },
+    )
+    if (isRefusal(read) && read.refused === 'unit' && isCurrency(read.unit)) throw row.toError(unclear)
+    if (isRefusal(read)) throw row.toError('the balance is not an amount of money, or is negative')
     if (read.amount === 0) return null
     if (statuses.includes('spent'))
       throw row.toError('the card is marked as spent, but has a balance; write active or disabled')
     this.#checkIgnoredStatus(row)
     if (stated.length === 0) this.#checkIgnoredCurrency(row, currency)
-    else if (fitting.length !== 1)
-      throw row.toError(
-        withValues('the balance is not clearly in one of the shop’s currencies, which are {codes}', {
-          codes: currencies.listOffered(),
-        }),
-      )
+    else if (fitting.length !== 1) throw row.toError(unclear)
     return { amount: read.amount, currency }
   }
 

@@ -1,10 +1,10 @@
 /** Reads the columns that say whether a card is still good. */
 
 import { parseBoolean } from '#http/core/csv/cells.ts'
-import { toInstant, type FileDate } from '#http/core/csv/dates.ts'
 import type { Table } from '#http/core/csv/open.ts'
 import { normalizeTitle, type Column, type Row } from '#http/core/csv/table.ts'
 import { toDay } from '#http/core/ui/i18n/days.ts'
+import { toInstant, type WrittenDate } from '#http/core/values/dates.ts'
 import { withValues } from '#util/message.ts'
 
 /** What a column says yes to. */
@@ -32,7 +32,7 @@ export function isEndedWord(text: string): boolean {
 }
 
 /** A card is good through the whole of its last day, unless the file gives an exact instant. */
-function isPast(date: FileDate, { instant, timeZone }: Now): boolean {
+function isPast(date: WrittenDate, { instant, timeZone }: Now): boolean {
   return date.offset === null ? date.day < toDay(instant, timeZone) : toInstant(date, timeZone) < instant
 }
 

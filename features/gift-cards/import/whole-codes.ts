@@ -1,8 +1,7 @@
 /** Tells a card's whole code from what else a column of codes may have: a mask, a remark or a total. */
 
 import { parseCardCode } from '#features/gift-cards/codes.ts'
-import { parseCode } from '#http/core/csv/cells.ts'
-import { dropZeroDecimals } from '#http/core/csv/small-table.ts'
+import { readCode } from '#http/core/values/codes.ts'
 
 /** Matches a mask such as `6035-XXXX-XXXX-1234` or `ends with 1234`, and two lines, which may be two codes. */
 const maskedText = /x{4}|(?:^|[ -])xxx(?:[ -]|$)|^(?:ends|ending|last|endet|endung) |[\t\n]/i
@@ -13,7 +12,7 @@ const codeLengthMin = 8
 
 /** Returns a cell's text without what spreadsheet programs add to a code. */
 function toText(cell: string): string {
-  return dropZeroDecimals(parseCode(cell) ?? '')
+  return readCode(cell) ?? ''
 }
 
 /** Returns a cell without its separators if a shopper could type it as a code, even if it is no whole code. */

@@ -9,6 +9,7 @@ import {
 import { escapeText } from '#http/core/csv/cells.ts'
 import { slugify } from '#http/core/ui/format.ts'
 import { formatPrice } from '#http/core/ui/i18n/price.ts'
+import { mayLackZero } from '#http/core/values/codes.ts'
 import type { Audience } from '#node/shop/catalog/fields.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { singleVariantTitle, type Variant } from '#node/shop/catalog/variant.ts'
@@ -90,6 +91,11 @@ function formatCode(code: string | null): string {
   return code?.startsWith("'") ? `'${code}` : escapeText(code ?? '')
 }
 
+/** Marks a code as text if an import could otherwise not tell whether it has lost a leading zero. */
+function formatCustomsCode(code: string): string {
+  return mayLackZero(code) ? `'${code}` : escapeText(code)
+}
+
 /**
  * Appends a zero to a number such as 1.125. A spreadsheet program with a decimal comma would read that number
  * as 1125.
@@ -136,7 +142,7 @@ function formatVariant(variant: Variant, digits: number): Cells {
     cost: formatMoney(variant.cost),
     currentSaleEnd: variant.saleEndsAt ?? '',
     variantMetadata: formatJson(variant.metadata),
-    customsCode: escapeText(variant.customsCode ?? ''),
+    customsCode: formatCustomsCode(variant.customsCode ?? ''),
     originCountry: variant.originCountry ?? '',
     releaseDate: variant.releaseDate ?? '',
     ...(sale && {

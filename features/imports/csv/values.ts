@@ -1,13 +1,18 @@
 import type { Warn } from '#features/imports/warnings.ts'
-import { readAmount } from '#http/core/csv/amounts.ts'
-import { isFormulaError, quote, parseBoolean, parseCode } from '#http/core/csv/cells.ts'
-import { findSign, namesCurrency, type CurrencyReader } from '#http/core/csv/currencies.ts'
-import { toInstant, type FileDate } from '#http/core/csv/dates.ts'
-import { toNumber } from '#http/core/csv/numbers.ts'
+import { readAmountCell } from '#http/core/csv/amounts.ts'
+import { isFormulaError, quote, parseBoolean } from '#http/core/csv/cells.ts'
+import { findSign, type CurrencyReader } from '#http/core/csv/currencies.ts'
+import { describeDoubt } from '#http/core/csv/numbers.ts'
 import type { Table } from '#http/core/csv/open.ts'
-import { checkErrorValues, normalizeTitle, type Column, type Row } from '#http/core/csv/table.ts'
+import { checkErrorValues, type Column, type Row } from '#http/core/csv/table.ts'
 import { isErrorValue } from '#http/core/csv/values-in-text.ts'
 import { toStartOfDay } from '#http/core/ui/i18n/days.ts'
+import { readCode, readCustomsCode, readFreeCode, readTaxClass } from '#http/core/values/codes.ts'
+import { namesCurrency } from '#http/core/values/currencies.ts'
+import { toInstant, toLocalDay, type WrittenDate } from '#http/core/values/dates.ts'
+import { readMeasure, readWeight } from '#http/core/values/measures.ts'
+import { isRefusal, type Refusal, type Written } from '#http/core/values/numbers.ts'
+import { readQuantity } from '#http/core/values/quantities.ts'
 import { parseUnit } from '#http/shop/catalog/unit-price.ts'
 import {
   measurementSchema,
@@ -22,17 +27,6 @@ import { parseSku, type Sku } from '#util/ids.ts'
 import { isMessage, nested, withValues, type Message } from '#util/message.ts'
 import type { Money } from '#util/money.ts'
 
-const gramsByUnit = new Map(
-  Object.entries({ 'g gr г': 1, 'kg кг': 1_000, 'lb lbs': 453.59237, oz: 28.349523125 }).flatMap(
-    ([units, grams]) => units.split(' ').map((unit) => [unit, grams] as const),
-  ),
-)
-
-/** Returns how many grams a weight unit has, such as 1,000 for `kg`, or undefined if the unit is unknown. */
-export function findGramsPerUnit(unit: string): number | undefined {
-  return gramsByUnit.get(normalizeTitle(unit))
-}
-
 /** The columns of a unit price: how much a variant contains, and the amount for which the price is shown. */
 type MeasureColumns = Readonly<Record<`${'total' | 'base'}Measure${'' | 'Unit'}`, Column>>
 
@@ -42,6 +36,8 @@ export type FileValues = {
   readonly currency: Currency
   readonly listCurrencies: CurrencyReader
   readonly timeZone: string
+  /** The classes that the shop's tax rates have. */
+  readonly taxClasses: readonly string[]
   readonly sellsGiftCards?: boolean
   /** The first ambiguous cell of each column. It stands for the others, so that a column gets one warning. */
   readonly ambiguities: Map<Column, Message>
@@ -52,6 +48,13 @@ const sharedSign = /^(?:[$¥\\元]|kr|rs)$/i
 
 /** The day that stands for all later ones. They mean "never", and may not fit the stored format. */
 const lastDay = '2999-12-31'
+
+function describePriceRefusal({ refused }: Refusal, text: string, digits: number): Message {
+  if (refused === 'large') return 'the price is too high'
+  if (refused === 'decimals')
+    return withValues('a price has at most {digits} digits after the point', { digits })
+  return withValues('{value} is not a price', { value: quote(text) })
+}
 
 /**
  * Parses the cells of one product into typed values. Each method returns undefined to leave a field
@@ -125,7 +128,7 @@ export class ValueReader {
   #price(row: Row, column: Column, rounds: boolean): Money | Message {
     const { table, currency, listCurrencies } = this.#file
     const { code, digits } = currency
-    const price = readAmount(table, row, column, currency, rounds)
+    const price = readAmountCell(table, row, column, currency, rounds)
     const foreign = listCurrencies(row, column).find((stated) => !namesCurrency(stated, code))
     if (foreign !== undefined)
       throw row.toError(
@@ -137,7 +140,7 @@ export class ValueReader {
           },
         ),
       )
-    const sign = findSign(table, row, column) ?? ''
+    const sign = findSign(row, column) ?? ''
     if (sharedSign.test(sign))
       this.warn(
         'assumption',
@@ -146,19 +149,22 @@ export class ValueReader {
           currency: code,
         }),
       )
-    if (isMessage(price)) return price
+    if (isRefusal(price))
+      return describePriceRefusal(price, row.value(column) ?? row.textOrEmpty(column), digits)
     if (price.isRounded)
       this.warn('shortened', withValues('Prices were rounded to {count} decimal places.', { count: digits }))
     return { amount: price.amount, currency: code }
   }
 
-  /**
-   * Reads a weight or a measure. Returns null if the cell is no such number, and undefined after a warning.
-   */
-  #amount(row: Row, column: Column, only?: 'decimals'): number | null | undefined {
-    const number = this.#file.table.numbers.read(row, column, only)
-    if (number !== null && 'ambiguity' in number) return this.skipAmbiguous(column, number.ambiguity)
-    return number === null || number.isNegative || number.unit !== '' ? null : toNumber(number)
+  #toWritten(row: Row, column: Column): Written {
+    const { numbers, header } = this.#file.table
+    return numbers.toWritten(row, column, header)
+  }
+
+  /** Warns that a reader has refused a cell. */
+  #skipRefused(row: Row, column: Column, refusal: Refusal, expected: string): undefined {
+    const doubt = describeDoubt(refusal, row.textOrEmpty(column))
+    return doubt === null ? this.skip(column, expected) : this.skipAmbiguous(column, doubt)
   }
 
   /**
@@ -188,44 +194,45 @@ export class ValueReader {
     return isMessage(price) ? this.skip(column, 'clearly a price') : price
   }
 
-  /** Reads a weight. 0 means no weight, because Shopify writes 0 for every variant that was never weighed. */
-  grams(row: Row, column: Column, gramsPerUnit: number | undefined): number | null | undefined {
+  /**
+   * Reads a weight. 0 means no weight, because Shopify writes 0 for every variant that was never weighed.
+   * @param unit Applies if neither the cell nor its column's title has a unit. See `readWeight`.
+   */
+  grams(row: Row, column: Column, unit: string | undefined): number | null | undefined {
     const text = row.text(column)
     if (!text) return text === '' ? null : undefined
-    // In kilograms or pounds, `1.250` is one and a quarter however the file writes prices.
-    const weight = this.#amount(row, column, gramsPerUnit === 1 ? undefined : 'decimals')
-    if (weight === undefined) return undefined
-    const grams = weight === null || gramsPerUnit === undefined ? null : Math.round(weight * gramsPerUnit)
-    return grams === null || grams > weightGramsMax
-      ? this.skip(column, 'a weight in a known unit')
-      : grams || null
+    const grams = readWeight(this.#toWritten(row, column), unit)
+    const expected = 'a weight in a known unit'
+    if (isRefusal(grams)) return this.#skipRefused(row, column, grams, expected)
+    return grams > weightGramsMax ? this.skip(column, expected) : grams || null
   }
 
   /**
    * Reads a measure, such as 500 ml, from a number cell and a unit cell. `implied` is the number to use if
    * only the unit is given. The number 0 clears the measure.
    */
-  #measure(row: Row, column: Column, unitColumn: Column, implied?: number): Measure | null | undefined {
+  #measure(row: Row, column: Column, unitColumn: Column, implied?: string): Measure | null | undefined {
     const text = row.text(column)
     const unitText = row.textOrEmpty(unitColumn)
-    if (!text && unitText === '') return text === '' ? null : undefined
-    // As with weights, three decimal places are common for a large unit, and thousands are not.
-    const only = /^(?:kg|lb|l|gal|m[23²³]?)$/i.test(unitText) ? 'decimals' : undefined
-    const value = text ? this.#amount(row, column, only) : implied
-    if (value === null) return this.skip(column, 'a number')
-    if (value === undefined) {
-      if (text === undefined) this.skip(unitColumn, 'beside a number')
+    if (!text && (unitText === '' || implied === undefined)) {
+      if (text === undefined && unitText !== '') this.skip(unitColumn, 'beside a number')
       return text === '' ? null : undefined
     }
-    if (value === 0) return null
-    const unit = parseUnit(unitText)
-    return unit === undefined ? this.skip(column, 'in a known unit, such as g or ml') : { value, unit }
+    const cell = this.#toWritten(row, column)
+    if (/^0+(?:[.,]0*)?$/.test(cell.text)) return null
+    const measure = readMeasure({ ...cell, text: cell.text || implied! }, unitText)
+    if (isRefusal(measure) && measure.refused !== 'unit')
+      return this.#skipRefused(row, column, measure, 'a number')
+    const unit = parseUnit(measure.unit)
+    return unit === undefined || isRefusal(measure)
+      ? this.skip(column, 'in a known unit, such as g or ml')
+      : { value: measure.value, unit }
   }
 
   /** Reads the measurement from which a variant's unit price is computed. */
   measurement(row: Row, columns: MeasureColumns): Measurement | null | undefined {
     const quantity = this.#measure(row, columns.totalMeasure, columns.totalMeasureUnit)
-    const reference = this.#measure(row, columns.baseMeasure, columns.baseMeasureUnit, 1)
+    const reference = this.#measure(row, columns.baseMeasure, columns.baseMeasureUnit, '1')
     if (!quantity) {
       if (reference) this.ignore(row, columns.baseMeasureUnit)
       return quantity
@@ -245,17 +252,20 @@ export class ValueReader {
   }
 
   /**
-   * Reads a stock quantity. Returns undefined for an empty cell.
-   * @throws LineError if the number has two readings
+   * Reads a stock quantity, which may be negative. Returns undefined for an empty cell. A file has no changes,
+   * so `+5` is refused.
+   * @param isLocation Whether the column's title is the name of a place, and so has no unit.
+   * @throws LineError if the number has two readings, or the column's title says that it is no number of items
    */
-  quantity(row: Row, column: Column): number | undefined {
+  quantity(row: Row, column: Column, isLocation = false): number | undefined {
     if (!row.isFilled(column)) return undefined
-    const number = this.#file.table.numbers.read(row, column)
-    if (number !== null && 'ambiguity' in number) throw row.toError(number.ambiguity)
-    const quantity = number === null || number.unit !== '' ? Number.NaN : toNumber(number)
-    return Number.isInteger(quantity) && Math.abs(quantity) <= stockQuantityMax
-      ? quantity
-      : this.skip(column, 'a whole number of units')
+    const { numbers, header } = this.#file.table
+    const read = readQuantity(numbers.toWritten(row, column, isLocation ? undefined : header))
+    const doubt = isRefusal(read) ? describeDoubt(read, row.textOrEmpty(column)) : null
+    if (doubt !== null) throw row.toError(doubt)
+    if (isRefusal(read) || Math.abs(read.quantity) > stockQuantityMax)
+      return this.skip(column, 'a whole number of units')
+    return read.sign === '+' ? this.skip(column, 'the whole stock, without a plus sign') : read.quantity
   }
 
   /**
@@ -265,7 +275,7 @@ export class ValueReader {
    */
   saleTimes(row: Row, column: Column, isEnd: boolean): { instants: string[]; ambiguity?: Message } {
     const { table, timeZone } = this.#file
-    const convert = (given: FileDate): string => {
+    const convert = (given: WrittenDate): string => {
       const date = given.day > lastDay ? { ...given, day: lastDay } : given
       const isWholeDay = isEnd && date.offset === null && /^(?:00:00|23:59)/.test(date.time ?? '00:00')
       return isWholeDay ? toStartOfDay(date.day, timeZone, 1) : toInstant(date, timeZone)
@@ -287,39 +297,59 @@ export class ValueReader {
     return parseBoolean(text) ?? this.skip(column, [...Object.keys(words), 'TRUE or FALSE'].join(', '))
   }
 
-  taxClass(row: Row, column: Column): string | null | undefined {
+  /** Reads a tax class. With `isExact`, as in Souk's own export, a name such as "Standard" stays a name. */
+  taxClass(row: Row, column: Column, isExact = false): string | null | undefined {
     const text = row.text(column)
     if (!text) return text === '' ? null : undefined
+    if (!isExact && readTaxClass(text, this.#file.taxClasses) === null) return null
     return taxClassSchema.safeParse(text).data ?? this.skip(column, 'at most 60 characters long')
+  }
+
+  #customsCode(row: Row, column: Column): string | null | undefined {
+    const code = this.#code(row, column, readFreeCode)
+    if (!code) return code
+    const isWorkbookText = row.values !== undefined && row.value(column) === undefined
+    const read = readCustomsCode(row.cell(column)!, isWorkbookText)
+    if (isRefusal(read) && read.refused === 'ambiguous')
+      return this.skipAmbiguous(
+        column,
+        withValues('{value} may be {code} without its zero; write the code with dots, as in 0901.21.00', {
+          value: quote(code),
+          code: read.small,
+        }),
+      )
+    return (
+      deliveryFields.customsCode.safeParse(read).data ??
+      this.skip(column, 'a code of 6 digits, or of 8 to 14')
+    )
   }
 
   /** Reads a variant's customs code and its country of origin. */
   customs(row: Row, columns: Readonly<Record<'customsCode' | 'originCountry', Column>>) {
-    const read = (name: keyof typeof columns, expected: string) => {
-      const code = this.code(row, columns[name])
-      return code && (deliveryFields[name].safeParse(code).data ?? this.skip(columns[name], expected))
-    }
-    return {
-      customsCode: read('customsCode', 'a code of 6 digits, or of 8 to 14'),
-      originCountry: read('originCountry', 'a two-letter country code'),
-    }
+    const customsCode = this.#customsCode(row, columns.customsCode)
+    const country = this.#code(row, columns.originCountry, readFreeCode)
+    const originCountry =
+      country &&
+      (deliveryFields.originCountry.safeParse(country).data ??
+        this.skip(columns.originCountry, 'a two-letter country code'))
+    return { customsCode, originCountry }
   }
 
-  /** Reads a date as `YYYY-MM-DD`. */
+  /** Reads a day of the shop's time zone, as `YYYY-MM-DD`. */
   day(row: Row, column: Column): string | null | undefined {
     const text = row.text(column)
     if (!text) return text === '' ? null : undefined
     const date = this.#file.table.dates.read(row, column)
     if (date === null) return this.skip(column, 'a date such as 2027-01-31')
-    return 'day' in date ? date.day : this.skipAmbiguous(column, date.ambiguity)
+    if ('ambiguity' in date) return this.skipAmbiguous(column, date.ambiguity)
+    return date.day > lastDay ? date.day : toLocalDay(date, this.#file.timeZone)
   }
 
-  /** Reads a SKU or a barcode. */
-  code(row: Row, column: Column): string | null | undefined {
+  #code(row: Row, column: Column, read: typeof readCode): string | null | undefined {
     const cell = row.cell(column)
     if (!cell) return cell === '' ? null : undefined
     if (isFormulaError(cell)) return this.skip(column, 'a code')
-    const code = parseCode(cell)
+    const code = read(cell)
     if (code !== null)
       return code.length > 255 ? this.skip(column, 'at most 255 characters long') : code || null
     const problem = withValues(
@@ -335,9 +365,19 @@ export class ValueReader {
     return undefined
   }
 
+  barcode(row: Row, column: Column): string | null | undefined {
+    return this.#code(row, column, readCode)
+  }
+
   sku(row: Row, column: Column): Sku | null | undefined {
-    const code = this.code(row, column)
+    const code = this.#code(row, column, readFreeCode)
     if (typeof code !== 'string') return code
+    // A SKU may really end in .0, as 4711.0 does beside 4711.1.
+    if (/^\d+\.0$/.test(row.cell(column)!))
+      this.warn(
+        'assumption',
+        'SKUs such as 1001.0 were read with their .0. If a program has added it, remove it.',
+      )
     return /\p{Cc}/u.test(code) ? this.skip(column, 'one line of text') : parseSku(code)
   }
 }

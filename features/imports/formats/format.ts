@@ -107,6 +107,8 @@ export type FormatContext = {
    */
   readonly isChosen: boolean
   readonly timeZone: string
+  /** The classes that the shop's tax rates have. */
+  readonly taxClasses: readonly string[]
   /** Whether the merchant has confirmed how gift cards are taxed. */
   readonly sellsGiftCards?: boolean
   /** The shop's own language. */

@@ -1,8 +1,9 @@
 /** Helpers that all import formats share for deriving handles, option names and categories. */
 
 import type { Warn } from '#features/imports/warnings.ts'
-import { parseCode, quote } from '#http/core/csv/cells.ts'
+import { quote } from '#http/core/csv/cells.ts'
 import type { Column, Row } from '#http/core/csv/table.ts'
+import { readFreeCode } from '#http/core/values/codes.ts'
 import type { ProductFields } from '#node/shop/catalog/product.ts'
 import type { Handle, Sku } from '#util/ids.ts'
 import { withValues } from '#util/message.ts'
@@ -50,7 +51,7 @@ export class UniqueHandles {
 
 /** Returns a cell that identifies something, such as a SKU or a parent, or else an empty string. */
 export function readKey(row: Row, column: Column): string {
-  return parseCode(row.cell(column)?.slice(0, 300) ?? '') ?? ''
+  return readFreeCode(row.cell(column)?.slice(0, 300) ?? '') ?? ''
 }
 
 /**

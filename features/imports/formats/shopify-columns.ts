@@ -25,7 +25,15 @@ export const shopifyTitles = {
   tags: ['Tags'],
   published: ['Published', 'Published on online store'],
   sku: ['Variant SKU', 'SKU'],
-  grams: ['Variant Grams', 'Weight value (grams)'],
+  grams: [
+    'Variant Grams',
+    'Weight value (grams)',
+    'Weight (g)',
+    'Weight (kg)',
+    'Weight (lb)',
+    'Weight (lbs)',
+    'Weight (oz)',
+  ],
   tracker: ['Variant Inventory Tracker', 'Inventory tracker'],
   quantity: [
     'Variant Inventory Qty',
@@ -132,10 +140,11 @@ export const shopifyFields: ColumnFields = {
       compareAtPrice: msg('Compare-at price'),
       cost: msg('Cost'),
       stock: msg('Stock'),
-      grams: msg('Weight in grams'),
+      grams: msg('Weight'),
       taxClass: msg('Tax class'),
       customsCode: msg('Customs code'),
       originCountry: msg('Country of origin'),
+      releaseDate: msg('Release date'),
       category: msg('Category'),
       tags: msg('Tags'),
       vendor: msg('Vendor'),
@@ -163,9 +172,11 @@ export function findShopifyColumns(header: Header, chosenMetafields?: string) {
     const linkedTo = header.find(`Option${index + 1} Linked To`)
     return [{ index, name: header.keep(name), value: header.keep(value), linkedTo }]
   })
-  // Use the weight and weight unit columns only if the file has no grams column. Next to a grams column, the
-  // unit only says how Shopify displays the weight.
+  // Use the weight column only if the file has no grams column. Next to a column whose title has a unit, the
+  // column of units only says how Shopify displays the weight.
   const weight = kept.grams === undefined ? header.keep('Variant Weight') : undefined
+  const weighed = kept.grams ?? weight
+  const needsUnit = weighed !== undefined && header.findUnit(weighed) === undefined
   const metafields = listMetafields(header, chosenMetafields).filter(({ isChosen }) => isChosen)
   for (const { column } of metafields) header.keepAt(column)
   return {
@@ -173,7 +184,7 @@ export function findShopifyColumns(header: Header, chosenMetafields?: string) {
     metafields,
     options: options.flat(),
     weight,
-    weightUnit: weight === undefined ? undefined : header.keep('Variant Weight Unit'),
+    weightUnit: needsUnit ? header.keep('Variant Weight Unit', 'Weight unit') : undefined,
     category: header.keep(categoryTitles),
     gender: header.keep('Google Shopping / Gender'),
     age_group: header.keep('Google Shopping / Age Group'),

@@ -60,7 +60,7 @@ function readUnits({ columns, values }: Reading, row: Row): (number | undefined)
     if (!row.isFilled(column)) return undefined
     return row.text(column)?.toLowerCase() === 'not stocked'
       ? 0
-      : (values.quantity(row, column) ?? Number.NaN)
+      : (values.quantity(row, column, columns.locations.length > 0) ?? Number.NaN)
   }
   if (columns.locations.length > 0) return columns.locations.map(read)
   const available = read(columns.available)

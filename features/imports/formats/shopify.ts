@@ -4,7 +4,6 @@
  */
 
 import type { z } from 'zod'
-import { findGramsPerUnit } from '#features/imports/csv/values.ts'
 import { parseExportedStock, type ExportedStock } from '#features/imports/exported-stock.ts'
 import { parseBoolean, quote } from '#http/core/csv/cells.ts'
 import type { Row } from '#http/core/csv/table.ts'
@@ -265,7 +264,7 @@ function isPlain({ options }: ShopifyColumns, rows: readonly Row[]): boolean {
 }
 
 function readBarcode({ columns, values }: Reading, row: Row): VariantPatch['barcode'] {
-  const code = values.code(row, columns.barcode)
+  const code = values.barcode(row, columns.barcode)
   if (!code || !columns.hasSeveralBarcodes) return code
   const [first = null, second] = code
     .split(/[;,]/)
@@ -303,12 +302,17 @@ function readScheduledSale(reading: Reading, row: Row): VariantPatch['scheduledS
   return startsAt === undefined || endsAt === undefined ? undefined : { price, startsAt, endsAt }
 }
 
+function isOwnExport(columns: ShopifyColumns): boolean {
+  return columns.attributeOrder !== undefined
+}
+
 function readWeight({ columns, values }: Reading, row: Row): VariantPatch['weightGrams'] {
   if (columns.weight !== undefined)
-    return values.grams(row, columns.weight, findGramsPerUnit(row.textOrEmpty(columns.weightUnit)))
+    return values.grams(row, columns.weight, row.textOrEmpty(columns.weightUnit))
   // Take 0 literally in Souk's own export, which leaves the cell empty for a variant without a weight.
-  const isOwnExport = columns.attributeOrder !== undefined
-  return isOwnExport && row.text(columns.grams) === '0' ? 0 : values.grams(row, columns.grams, 1)
+  return isOwnExport(columns) && row.text(columns.grams) === '0'
+    ? 0
+    : values.grams(row, columns.grams, row.text(columns.weightUnit))
 }
 
 function readVariant(reading: Reading, row: Row): VariantPatch {
@@ -329,7 +333,7 @@ function readVariant(reading: Reading, row: Row): VariantPatch {
     weightGrams: readWeight(reading, row),
     taxable: values.boolean(row, columns.taxable),
     requiresShipping: values.boolean(row, columns.requiresShipping),
-    taxClass: values.taxClass(row, columns.taxClass),
+    taxClass: values.taxClass(row, columns.taxClass, isOwnExport(columns)),
     unitPriceMeasurement: values.measurement(row, columns),
     metadata: readJson(reading, row, 'variantMetadata', metadataPatchSchema),
     ...values.customs(row, columns),

@@ -4,7 +4,7 @@
  */
 
 import { mapValues } from 'es-toolkit/object'
-import { findGramsPerUnit, type ValueReader } from '#features/imports/csv/values.ts'
+import type { ValueReader } from '#features/imports/csv/values.ts'
 import { type ColumnFields, labelFields } from '#http/core/csv/columns.ts'
 import { Header, type Column } from '#http/core/csv/table.ts'
 import { msg } from '#http/core/ui/i18n/admin.ts'
@@ -261,6 +261,6 @@ export function findWooColumns(header: Header) {
     ...(columns as Record<Field, Column>),
     attributes: attributes.flat(),
     weight: weightTitle === undefined ? undefined : header.keepFirst(weightTitle),
-    gramsPerUnit: findGramsPerUnit(readUnit(weightTitle) ?? ''),
+    weightUnit: readUnit(weightTitle) ?? '',
   }
 }

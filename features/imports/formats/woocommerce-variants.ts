@@ -99,7 +99,7 @@ function readPrices(reading: WooReading, row: Row): VariantPatch {
  */
 function readTaxClass(reading: WooReading, row: Row, parent: Row): VariantPatch['taxClass'] {
   const name = reading.values.taxClass(row, reading.columns.taxClass)
-  if (name?.toLowerCase() !== 'parent') return name?.toLowerCase() === 'standard' ? null : name
+  if (name?.toLowerCase() !== 'parent') return name
   return row === parent ? undefined : readTaxClass(reading, parent, parent)
 }
 
@@ -128,8 +128,8 @@ export function readVariant(reading: WooReading, row: Row, parent = row): Varian
     options: {},
     ...readPrices(reading, row),
     cost: values.optionalPrice(inherited, columns.cost, true),
-    barcode: values.code(row, barcodeColumn),
-    weightGrams: values.grams(weighed, columns.weight, columns.gramsPerUnit),
+    barcode: values.barcode(row, barcodeColumn),
+    weightGrams: values.grams(weighed, columns.weight, columns.weightUnit),
     taxable: taxStatus ? !/^(none|shipping)$/i.test(taxStatus) : undefined,
     requiresShipping: type ? !/virtual/i.test(type) : undefined,
     taxClass: readTaxClass(reading, row, parent),

@@ -13,12 +13,12 @@ import { customersOf } from '#features/customers/service.ts'
 import type { Run } from '#features/imports/run.ts'
 import { erasedWarning } from '#features/imports/warnings.ts'
 import { hasPermission } from '#http/core/auth/roles.ts'
-import { parseBoolean, parseCode } from '#http/core/csv/cells.ts'
+import { parseBoolean } from '#http/core/csv/cells.ts'
 import { type ColumnFields, labelFields } from '#http/core/csv/columns.ts'
-import { dropZeroDecimals } from '#http/core/csv/small-table.ts'
 import { unreadable, type Column, type Header, type Row } from '#http/core/csv/table.ts'
 import { msg } from '#http/core/ui/i18n/admin.ts'
 import { languageTags } from '#http/core/ui/i18n/languages.ts'
+import { readCode } from '#http/core/values/codes.ts'
 import { fiveDigitCountries } from '#http/shop/addresses/postal-codes.ts'
 import { checkAddress, normalizePhone } from '#http/shop/addresses/validation.ts'
 import { countryCodes, isCountry } from '#util/countries.ts'
@@ -158,12 +158,12 @@ function readCustomer(
   row: Row,
   notes: RowNotes,
 ): ImportedCustomer {
-  // Decode phone numbers and postal codes with `parseCode`. Shopify's export prefixes them with an
+  // Decode phone numbers and postal codes with `readCode`. Shopify's export prefixes them with an
   // apostrophe, so that spreadsheets treat them as text.
   const isCode = (field: string): boolean => /phone|postalCode/i.test(field)
   const cells = mapValues(columns, (column, field) => {
     const text = row.textOrEmpty(column)
-    return isCode(field) ? dropZeroDecimals(parseCode(text) ?? text) : text
+    return isCode(field) ? (readCode(text) ?? text) : text
   }) as Cells
   const email = toStoredEmail(cells.email)
   if (email === '') throw row.toError('the customer has no email address, which an account needs')

@@ -7,8 +7,9 @@ import {
   type ImportedDetails,
 } from '#features/subscribers/node/subscriber.ts'
 import type { TableChoice } from '#http/core/csv/choices.ts'
-import { DateReader, toInstant } from '#http/core/csv/dates.ts'
+import { DateReader } from '#http/core/csv/dates.ts'
 import type { Column, Header, Row } from '#http/core/csv/table.ts'
+import { toInstant } from '#http/core/values/dates.ts'
 import { nested, withValues, type Message } from '#util/message.ts'
 import type { RowNotes } from './list.ts'
 

@@ -22,17 +22,6 @@ export function unescapeText(cell: string): string {
   return cell.startsWith("'") && looksLikeValue(cell.replace(/^'+/, '')) ? cell.slice(1) : cell
 }
 
-/**
- * Returns the SKU or barcode in a cell, or null if a spreadsheet program has rounded it, as in 4.00638E+12.
- * It removes any leading apostrophe, because other programs put one before every code.
- */
-export function parseCode(cell: string): string | null {
-  const text = cell.trim()
-  if (text.startsWith("'")) return text.slice(1).trim()
-  if (text.startsWith('="') && text.endsWith('"')) return text.slice(2, -1).trim()
-  return /^\d(?:[.,]\d+)?E\+\d+$/i.test(text) ? null : text
-}
-
 /** Excel cuts a longer cell to this many characters. */
 export const excelCellLengthMax = 32_767
 

@@ -1,72 +1,41 @@
-/** Reads numbers in any locale's notation, without floating-point arithmetic. */
+/** Hands the cells of a file to the readers of numbers in `../values/`. */
 
+import { parseNumeral, type Mark, type Refusal, type Written } from '#http/core/values/numbers.ts'
 import { withValues, type Message } from '#util/message.ts'
 import { quote } from './cells.ts'
 import type { TableChoice } from './choices.ts'
-import type { Column, Row } from './table.ts'
+import type { Column, Header, Row } from './table.ts'
 
-/** A decimal mark. */
-export type Mark = '.' | ','
-
-/** A number from a cell, as digits. For "-1.299,50 €", they are `1299` and `50`, and the unit is `€`. */
-export type Decimal = {
-  readonly isNegative: boolean
-  readonly whole: string
-  readonly fraction: string
-  /** The text before or after the digits, such as a currency or `%`. The caller must check it. */
-  readonly unit: string
-}
-
-type Numeral = Decimal & {
-  /** The decimal mark that this number's notation implies, or null if it has neither a point nor a comma. */
-  readonly mark: Mark | null
-  /** True for 1,299 and 1.299, in which `mark` may also separate thousands. */
-  readonly isAmbiguous: boolean
-}
-
-const cellLengthMax = 40
-const plainNumber = /^(\d+)(?:\.(\d\d?))?$/
-const numberWithUnit = /^((?:[^\d.,]*\p{L}\.)?[^\d.,]*)([.,]?\d(?:[\d.,'’ ]*\d)?)(?:[.,][-–—]{0,2})?(\D*)$/u
-/** Digits in groups of three, or of two and three as in India. */
-const groupedDigits = /^(?:\d*|[1-9]\d{0,2}([.,'’ ])(?:\d{2,3}\1)*\d{3})$/
-
-function parseNumeral(cell: string): Numeral | null {
-  if (cell.length > cellLengthMax) return null
-  const plain = plainNumber.exec(cell)
-  if (plain !== null) {
-    const [, whole = '', fraction = ''] = plain
-    return { isNegative: false, unit: '', whole, fraction, mark: fraction ? '.' : null, isAmbiguous: false }
-  }
-  const text = cell
-    .normalize('NFKC')
-    .replace(/^'|\p{Cf}|٬/gu, '')
-    .replace('٫', '.')
-    .replace(/[٠-٩۰-۹]/g, (digit) => String(digit.charCodeAt(0) % 16))
-  const [, before = '', body = '', after = ''] = numberWithUnit.exec(text) ?? []
-  const unit = `${before.replace(/^[-−]/, '')}${after}`.trim().replace(/\.$/, '')
-  const at = Math.max(body.lastIndexOf('.'), body.lastIndexOf(','))
-  const last = (body[at] ?? null) as Mark | null
-  const hasFraction = last !== null && body.indexOf(last) === at
-  const [whole, fraction] = hasFraction ? [body.slice(0, at), body.slice(at + 1)] : [body, '']
-  if (body === '' || !groupedDigits.test(whole) || /\D/.test(fraction)) return null
-  return {
-    isNegative: /^[-−]/.test(before),
-    unit,
-    whole: whole.replace(/\D/g, '') || '0',
-    fraction,
-    mark: hasFraction || last === null ? last : last === '.' ? ',' : '.',
-    isAmbiguous: fraction.length === 3 && /^[1-9]\d{0,2}$/.test(whole),
-  }
-}
-
-/** Returns the value of a number. */
-export function toNumber({ isNegative, whole, fraction }: Decimal): number {
-  const value = Number(`${whole}.${fraction}`)
-  return isNegative ? 0 - value : value
+/**
+ * Returns a cell's number with its unit. A workbook's number is its exact value, with the unit that its format
+ * displays, as in `0.0 "kg"`.
+ */
+export function getNumberText(row: Row, column: Column): string {
+  const shown = row.textOrEmpty(column)
+  const value = row.value(column)
+  if (value === undefined || value === shown || value.endsWith('%')) return value ?? shown
+  return `${value} ${shown.replaceAll(/E[-+]\d+|\d\/\d|[\d\s().,'’-]/g, '')}`.trim()
 }
 
 /**
- * Reads the numbers of one file. A number such as `1.299` has two readings. The decimal mark that staff chose
+ * Returns the message for a refusal that concerns more than one cell, so that staff must make a choice or
+ * change a title. Returns null for any other refusal.
+ */
+export function describeDoubt(refusal: Refusal, text: string): Message | null {
+  if (refusal.refused === 'title')
+    return withValues(
+      'the column’s title says {unit}, which Souk can’t convert; change the values and the title',
+      {
+        unit: quote(refusal.unit),
+      },
+    )
+  if (refusal.refused !== 'ambiguous') return null
+  const values = { value: quote(text), small: refusal.small, large: refusal.large }
+  return withValues('{value} can mean {small} or {large}; choose the file’s decimal mark', values)
+}
+
+/**
+ * Knows the notation of one file. A number such as `1.299` has two readings. The decimal mark that staff chose
  * settles it, or else the file's other numbers do: beside `12,50` it is 1299. Those of its own column come
  * first, because the columns of a file may come from different programs.
  */
@@ -90,28 +59,20 @@ export class NumberReader {
     }
   }
 
-  /**
-   * Returns a cell's number, null if the cell is empty or no number, or a message with both readings if
-   * nothing settles them.
-   * @param only The reading of a number such as `1.299` if the other is impossible for this value. For
-   * example, a tax rate has no thousands.
-   */
-  read(row: Row, column: Column, only?: 'decimals' | 'thousands'): Decimal | { ambiguity: Message } | null {
-    const value = row.value(column)
-    const text = value ?? row.textOrEmpty(column)
-    const numeral = parseNumeral(text)
-    if (numeral === null || !numeral.isAmbiguous || value !== undefined || only === 'decimals') return numeral
-    const grouped = { ...numeral, whole: numeral.whole + numeral.fraction, fraction: '' }
-    const [seen, other] = this.#seenByColumn.get(column) ?? this.#seen
-    const mark = this.#chosen ?? (other === undefined ? seen : undefined)
-    if (mark !== undefined) return mark === numeral.mark ? numeral : grouped
-    if (only === 'thousands') return grouped
+  /** Returns a cell for a reader such as `readAmount`. With a `header`, the unit in the column's title counts. */
+  toWritten(row: Row, column: Column, header?: Header): Written {
     return {
-      ambiguity: withValues('{value} can mean {small} or {large}; choose the file’s decimal mark', {
-        value: quote(text),
-        small: String(toNumber(numeral)),
-        large: String(toNumber(grouped)),
-      }),
+      text: getNumberText(row, column),
+      titleUnit: header?.findUnit(column),
+      settle: (mark, usual) => {
+        const sure = usual?.isSure ? usual.reading : undefined
+        // In kilograms or pounds, `1.250` is one and a quarter however the file writes prices.
+        if (row.value(column) !== undefined || sure === 'decimals') return 'decimals'
+        const [seen, other] = this.#seenByColumn.get(column) ?? this.#seen
+        const decimalMark = this.#chosen ?? (other === undefined ? seen : undefined)
+        if (decimalMark === undefined) return sure
+        return decimalMark === mark ? 'decimals' : 'thousands'
+      },
     }
   }
 }

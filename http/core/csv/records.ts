@@ -193,7 +193,7 @@ async function* parseRows(
     if (!(error instanceof CsvError)) throw error
     const column = Number(error['index'])
     const why = column < columnsMax ? parseErrors[error.code] : tooManyCells
-    throw toError(why ?? error.message, nextLine, column)
+    throw toError(why ?? 'the line is not valid CSV; save the file again as CSV UTF-8', nextLine, column)
   }
   if (lastByte !== 10 && lastByte !== 13) onUnterminated?.(lastLine)
   yield* take()

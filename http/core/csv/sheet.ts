@@ -5,7 +5,6 @@ import { strFromU8, zipSync } from 'fflate'
 import { formatValue, readXlsx, type CellValue, type Sheet } from 'hucre'
 import { fromBufferPromise } from 'yauzl'
 import { SoukError, isSoukError } from '#util/errors.ts'
-import { withValues } from '#util/message.ts'
 import { sheetCellsMax, unpackedSizeBytesMax } from './limits.ts'
 import { missingResult, unreadable, type CellValues } from './table.ts'
 
@@ -44,7 +43,7 @@ const plain = new Intl.NumberFormat('en', { useGrouping: false, maximumSignifica
 /** Writes a number as spreadsheet programs do: with 15 digits, which hides the error of binary fractions. */
 function writeNumber(value: number): string {
   const text = String(value)
-  // A code of more than 15 digits has lost its last ones. The exponent shows that to `parseCode`.
+  // A code of more than 15 digits has lost its last ones. The exponent shows that to `readCode`.
   if (Math.abs(value) >= 1e15) return value.toExponential().toUpperCase()
   return text.length <= 15 && !text.includes('e') ? text : plain.format(value)
 }
@@ -148,7 +147,6 @@ export async function readSheet(bytes: Buffer, chosen: string | undefined): Prom
     return { sheets: chosen ? visible : [], batches: filled.flatMap(toBatches) }
   } catch (error) {
     if (isSoukError(error)) throw error
-    const reason = error instanceof Error ? error.message.slice(0, 200) : ''
-    throw unreadable(withValues('the workbook is damaged ({reason}); save it again', { reason }))
+    throw unreadable('the workbook is damaged; save it again')
   }
 }

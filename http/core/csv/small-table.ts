@@ -40,11 +40,6 @@ export function listIgnored(header: Header, rows: readonly Row[]): string[] {
   return Array.from(ignored.take(ignoredMax), (column) => header.describe(column))
 }
 
-/** Removes the decimals that scripts append to a code of digits, as in the order number `1001.0`. */
-export function dropZeroDecimals(code: string): string {
-  return code.replace(/^(\d+)[.,]0{1,2}$/, '$1')
-}
-
 /** The fields in which an endpoint reports how it has read a file. */
 export const readingFields = {
   ignoredColumns: z.array(z.string()).describe(`The first ${ignoredMax} columns that were not read`),

@@ -1,3 +1,4 @@
+import { findTitleUnit } from '#http/core/values/units.ts'
 import { SoukError } from '#util/errors.ts'
 import { invalidRequest } from '#util/field-errors.ts'
 import { groupDigits } from '#util/format-count.ts'
@@ -76,6 +77,7 @@ export class Header {
   readonly #columns: Map<string, readonly number[]>
   readonly #importedColumns = new Set<Column>()
   readonly #values: CellValues | undefined
+  readonly #units = new Map<number, string | undefined>()
 
   constructor(titles: readonly string[], line: number, names = titles, values?: CellValues) {
     this.#values = values
@@ -156,6 +158,12 @@ export class Header {
     return this.titles.flatMap((title, column) =>
       title && !this.isKept(column) ? this.describe(column) : [],
     )
+  }
+
+  /** Returns the unit or the sign in a column's own title, such as the `kg` of `Weight (kg)`. */
+  findUnit(column: Column): string | undefined {
+    if (column === undefined) return undefined
+    return this.#units.getOrInsertComputed(column, () => findTitleUnit(this.titles[column] ?? ''))
   }
 
   /** Returns a column's title for a report. */

@@ -76,7 +76,11 @@ export function toSentence(message: Message): string {
  * staff know it: `form: change.amount: …` becomes "Amount: …".
  */
 export function toLabeledSentence(message: Message, [first]: readonly FieldError[]): string {
-  const { field, reason } = nested(message).values
+  const { id, values } = nested(message)
+  // The schema of a command or a query is the last check, and speaks of fields that staff have never seen.
+  if (/^not a valid (?:command|query):/.test(id))
+    return t('A value is not allowed here, or is too large. No changes were made. Check what you entered.')
+  const { field, reason } = values
   if (first === undefined || typeof field !== 'string' || reason === undefined) return toSentence(message)
   // Remove the name of the request's part. An error about a whole form has only that name, and an empty path.
   if (first.path !== '' && field.replace(/^[a-z]+: /, '') !== first.path) return toSentence(message)

@@ -112,8 +112,10 @@ export function searchForm(path: string, label: string, controls: Content): Html
 
 /** Renders the inputs `from` and `to` of a list's filter form. */
 export function dateRange({ from, to }: Filter): Html {
-  return html`<label>${t('date|From')} <input type="date" name="from" value="${from}" /></label>
-    <label>${t('date|Before')} <input type="date" name="to" value="${to}" /></label>`
+  return html`<label
+      >${t('date|From')} <input type="date" min="1000-01-01" name="from" value="${from}"
+    /></label>
+    <label>${t('date|Before')} <input type="date" min="1000-01-01" name="to" value="${to}" /></label>`
 }
 
 /** Renders the text that stands in for an empty list. */

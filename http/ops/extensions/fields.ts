@@ -9,9 +9,10 @@ import { hidden } from '#http/core/ui/components.ts'
 import { checkbox, field as fieldHtml } from '#http/core/ui/forms/fields.ts'
 import { Input, Invalid, type Inputs } from '#http/core/ui/forms/input.ts'
 import type { InputOptions, InputTypes } from '#http/core/ui/forms/inputs.ts'
-import { formatDecimal, readDecimal } from '#http/core/ui/forms/numbers.ts'
+import { describeRefusal, formatDecimal, toWritten } from '#http/core/ui/forms/numbers.ts'
 import { getAdminLanguage, t } from '#http/core/ui/i18n/admin.ts'
 import { productImage } from '#http/core/ui/image.ts'
+import { isRefusal, readNumber, toNumber } from '#http/core/values/numbers.ts'
 import { productsInput } from '#http/shop/catalog/admin/products-input.ts'
 import { imageTypes, uploadFile } from '#http/shop/images/uploads.ts'
 import type { Field, Fields, ShopperFields } from '#node/extension.ts'
@@ -25,8 +26,6 @@ import { textSchema, translate } from './content.ts'
 export const lengthsMax = { text: 255, handle: 100, richText: 100_000 }
 const productsMax = 1_000
 const handlePattern = /^[a-z0-9]+(-[a-z0-9]+)*$/
-/** Matches a number in the text form that fields use, such as `-12.5`. */
-export const decimalPattern = /^-?\d+(\.\d+)?$/
 
 const labels = { label: textSchema, hint: textSchema.optional() }
 const optional = { ...labels, isOptional: z.boolean().optional() }
@@ -178,9 +177,11 @@ function imageInput(shop: AppContext, name: string, label: string, options: Inpu
 function numberInput(typed: Input<string>, locale: string, field: Field & { type: 'number' }) {
   const { min = -Number.MAX_SAFE_INTEGER, max = Number.MAX_SAFE_INTEGER } = field
   const parse = (given: string): number | Invalid => {
-    const decimal = readDecimal(given, locale)
-    if (!decimalPattern.test(decimal)) return new Invalid(t('Enter a number, without a unit or symbol.'))
-    const value = Number(decimal)
+    const number = readNumber(toWritten(given, locale))
+    const expected = t('Enter a number, without a unit or symbol.')
+    if (isRefusal(number)) return new Invalid(describeRefusal(number, given, locale, expected))
+    if (number.unit !== '') return new Invalid(expected)
+    const value = toNumber(number)
     if (field.isWhole && !Number.isInteger(value)) return new Invalid(t('Enter a whole number.'))
     if (value > max) return new Invalid(t('Must be at most {max}.', { max: String(max) }))
     return value < min ? new Invalid(t('Must be at least {min}.', { min: String(min) })) : value

@@ -11,13 +11,14 @@ import type { Fill } from '#http/core/slots.ts'
 import { checkable, field as fieldHtml, fieldError, type FormState } from '#http/core/ui/forms/fields.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { readDay } from '#http/core/values/dates.ts'
 import { declaredFields, toControlName, type DeclaredField } from '#http/shop/carts/fields.ts'
 import { productInputs } from '#http/shop/catalog/slots.ts'
 import type { Field, Shop, ShopperFields, Souk } from '#node/extension.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { metadataKeyLengthMax, metadataValueLengthMax } from '#util/metadata.ts'
 import { parse, requireSync } from './content.ts'
-import { decimalPattern, lengthsMax, shopperFieldsSchema, toSchema } from './fields.ts'
+import { lengthsMax, shopperFieldsSchema, toSchema } from './fields.ts'
 import { functionSchema } from './routes.ts'
 import type { Scope } from './scope.ts'
 import { toLines, toProduct } from './shop.ts'
@@ -66,10 +67,11 @@ function controlHtml(i18n: I18n, form: FormState, name: string, field: ShopperFi
 function toValueSchema(field: ShopperField): z.ZodType {
   if (field.type === 'boolean') return z.literal('true')
   const schema = toSchema(field as Field, 'write')
+  if (field.type === 'day') return schema.refine((value) => readDay(String(value)) === value)
   if (field.type !== 'number') return schema
   return z
     .string()
-    .regex(decimalPattern)
+    .regex(/^-?\d+(\.\d+)?$/)
     .refine((value) => schema.safeParse(Number(value)).success)
 }
 

@@ -1,6 +1,6 @@
 /** Validates postal codes, and normalizes them to the spelling of the country's postal service. */
 
-import { toPlainText } from '#http/core/ui/forms/typed-text.ts'
+import { toPlainText } from '#http/core/values/plain-text.ts'
 import { getAddressRules, type PostalCodeRules } from './rules.ts'
 
 /** Countries whose postal codes have five digits, of which the first may be a zero. */

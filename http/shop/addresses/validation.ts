@@ -3,7 +3,7 @@
  * turn into their own messages.
  */
 
-import { toPlainText } from '#http/core/ui/forms/typed-text.ts'
+import { toPlainText } from '#http/core/values/plain-text.ts'
 import { isCountry } from '#util/countries.ts'
 import type { Address } from '#util/postal-address.ts'
 import { normalizePostalCode } from './postal-codes.ts'

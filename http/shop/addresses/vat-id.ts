@@ -1,6 +1,6 @@
 /** The VAT ID of a buyer. It is printed on the invoice, and does not change the tax. */
 
-import { toPlainText } from '#http/core/ui/forms/typed-text.ts'
+import { toPlainText } from '#http/core/values/plain-text.ts'
 import { isCountry } from '#util/countries.ts'
 
 /**

@@ -2,6 +2,7 @@
 
 import { z } from '@hono/zod-openapi'
 import { serializeMoney } from '#http/core/routes/money.ts'
+import { findUnit } from '#http/core/values/units.ts'
 import {
   checkMeasurement,
   computeUnitPrice,
@@ -19,28 +20,10 @@ export function formatUnit(unit: Unit): string {
   return symbols[unit] ?? unit
 }
 
-const otherSpellings: { readonly [unit in Unit]?: string } = {
-  g: 'gr gram grams gramm',
-  kg: 'kilo kilogram kilograms kilogramm',
-  oz: 'ounce ounces',
-  lb: 'lbs pound pounds',
-  l: 'ltr liter liters litre litres',
-  m3: 'cbm',
-  m: 'meter meters metre metres',
-  m2: 'sqm qm',
-  ft2: 'sqft',
-  item: 'items ct count pc pcs piece pieces stück stk szt',
-}
-const unitsBySpelling = new Map(
-  unitNames.flatMap((unit) =>
-    [unit, ...(otherSpellings[unit]?.split(' ') ?? [])].map((spelling) => [spelling, unit] as const),
-  ),
-)
-
-/** Returns the unit that a symbol or name stands for, in any case, or undefined. */
+/** Returns the unit of a unit price that a symbol or name stands for, in any case, or undefined. */
 export function parseUnit(text: string): Unit | undefined {
-  const plain = text.toLowerCase().replace('²', '2').replace('³', '3')
-  return unitsBySpelling.get(plain.replace(/[\s._]/g, ''))
+  const symbol = findUnit(text)
+  return unitNames.find((unit) => unit === symbol)
 }
 
 /** A variant's measurement in a request or a response. */

@@ -6,26 +6,41 @@ import { paragraph, table } from '#http/core/ui/components.ts'
 import type { FormValues } from '#http/core/ui/forms/fields.ts'
 import { Invalid, parseInputs } from '#http/core/ui/forms/input.ts'
 import { createInputs, type InputTypes } from '#http/core/ui/forms/inputs.ts'
-import { formatAmount, formatDecimal, readAmount, readPercent } from '#http/core/ui/forms/numbers.ts'
+import {
+  describeRefusal,
+  formatAmount,
+  formatDecimal,
+  readTypedAmount,
+  toWritten,
+} from '#http/core/ui/forms/numbers.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { isRefusal } from '#http/core/values/numbers.ts'
+import { readExchangeRate } from '#http/core/values/rates.ts'
 import { addTax, findAddedRate } from '#http/shop/catalog/shown-prices.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
-import { sellingCurrencySchema, type SellingCurrency } from '#node/shop/currency/conversion.ts'
+import {
+  priceStepMax,
+  rateSchema,
+  sellingCurrencySchema,
+  type SellingCurrency,
+} from '#node/shop/currency/conversion.ts'
 import { priceVariant } from '#node/shop/currency/prices.ts'
 import { takePage } from '#util/batches.ts'
 import { getAmountStep } from '#util/currencies.ts'
-import { normalizePercent } from '#util/money.ts'
 
 const numeric = { lengthMax: 20, inputMode: 'decimal' } as const
 
-/** Returns the input of a rate. Like a percentage, a rate has no thousands separator. */
-export function rateInput(input: InputTypes, { node, i18n }: AppContext, label: string) {
+/** Returns the input of an exchange rate. */
+export function rateInput(input: InputTypes, { node, i18n: { locale } }: AppContext, label: string) {
   const hint = t('What 1 {code} is worth in this currency.', node.currency.get())
-  return input.text(label, { ...numeric, hint }).convert<string>(
-    (text) => normalizePercent(readPercent(text)),
-    (rate) => formatDecimal(rate, i18n.locale),
-  )
+  const expected = t('Enter a number above 0 and below 10 million, with at most eight decimal places.')
+  const parse = (text: string): string | Invalid => {
+    const rate = readExchangeRate(toWritten(text, locale))
+    if (isRefusal(rate)) return new Invalid(describeRefusal(rate, text, locale, expected))
+    return rateSchema.safeParse(rate).data ?? new Invalid(expected)
+  }
+  return input.text(label, { ...numeric, hint }).convert<string>(parse, (rate) => formatDecimal(rate, locale))
 }
 
 /**
@@ -34,17 +49,22 @@ export function rateInput(input: InputTypes, { node, i18n }: AppContext, label: 
  */
 export function createRuleInputs(input: InputTypes, shop: AppContext, storedDigits = 0) {
   const { locale } = shop.i18n
-  const amount = (label: string, hint: string) =>
+  const amount = (label: string, hint: string, isPositive = false) =>
     input.text(label, { ...numeric, hint }).convert<number>(
       (text, { code = '' }) => {
-        const read = readAmount(text, locale, shop.node.currency.resolve(code).digits)
+        const format = { ...shop.node.currency.resolve(code), locale }
+        const read = readTypedAmount(text, format, { isPositive, max: priceStepMax })
         return typeof read === 'number' ? read : new Invalid(read)
       },
       (stored) => formatAmount(stored, locale, storedDigits),
     )
   return {
     rate: rateInput(input, shop, t('Rate for prices')),
-    step: amount(t('Step between prices'), t('Prices are rounded up. With 1.00, they are whole numbers.')),
+    step: amount(
+      t('Step between prices'),
+      t('Prices are rounded up. With 1.00, they are whole numbers.'),
+      true,
+    ),
     less: amount(t('Below each step'), t('With 0.01 below a step of 1.00, prices end in .99.')).default(0),
   }
 }

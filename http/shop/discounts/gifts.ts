@@ -26,7 +26,7 @@ function searchVariants({ node }: AppContext, text: string): Titled[] {
 }
 
 /**
- * Returns the one variant that a text names, or null. The text is a SKU, a whole title in any case, or a
+ * Returns the one variant that a text names, or null. The text is a SKU or a whole title in any case, or a
  * title followed by its product's handle, as in "Mug (blue-mug)".
  */
 export function findGift(shop: AppContext, text: string): VariantId | null {
@@ -39,7 +39,8 @@ export function findGift(shop: AppContext, text: string): VariantId | null {
   return (
     only(catalog.variantsBySku(text as Sku, 2)) ??
     (product && only(pick(listVariants(product), title))) ??
-    only(pick(searchVariants(shop, text), text))
+    only(pick(searchVariants(shop, text), text)) ??
+    only(catalog.variantsBySkuInAnyCase(text as Sku, 2))
   )
 }
 

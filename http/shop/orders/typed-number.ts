@@ -1,4 +1,4 @@
-import { toPlainText } from '#http/core/ui/forms/typed-text.ts'
+import { toPlainText } from '#http/core/values/plain-text.ts'
 import { parseOrderNumber } from '#node/shop/orders/order-number.ts'
 
 /**

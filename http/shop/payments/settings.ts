@@ -1,8 +1,8 @@
 /** Checks the settings of the manual payment methods, for the admin page and the API. */
 
 import { isQRIBAN, isValidBIC, isValidIBAN } from 'ibantools'
-import { toPlainText } from '#http/core/ui/forms/typed-text.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
+import { toPlainText } from '#http/core/values/plain-text.ts'
 import type { BankAccount } from '#node/shop/currency/bank-account.ts'
 import type { PaymentSettings } from '#node/shop/orders/payment-methods.ts'
 import { isCountry } from '#util/countries.ts'

@@ -19,10 +19,13 @@ export const rateSchema = text().regex(
   'must be a number above 0 with at most eight decimals, such as 4.25',
 )
 
+/** The largest step between two prices, in minor units. */
+export const priceStepMax = 10_000_000
+
 /** How a price is converted. With `step` 100 and `less` 1, every price ends in .99. */
 export const priceRuleSchema = z.object({
   rate: rateSchema,
-  step: z.int().min(1).max(10_000_000),
+  step: z.int().min(1).max(priceStepMax),
   less: z.int().min(0),
 })
 /** How a catalog's price becomes a price in another currency. */

@@ -1,9 +1,8 @@
 import { describe, expect, test } from 'vitest'
 import { importBatchProductsMax } from '#features/imports/batches.ts'
-import { formatPrice, parsePrice } from '#http/core/ui/i18n/price.ts'
+import { formatPrice } from '#http/core/ui/i18n/price.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { asAdmin, fetchFrom, startShop, stock, type TestNode } from '#test/fixtures/shop.ts'
-import { initialCurrency } from '#util/currencies.ts'
 
 async function shop(currency = 'USD') {
   const made = await startShop({ nodeConfig: { currency } })
@@ -26,34 +25,6 @@ const head =
   'Option2 Name,Option2 Value,Variant SKU,Variant Price,Image Src,Image Alt Text,Status'
 
 describe('prices', () => {
-  test.each([
-    ['USD', '129.99', 12_999],
-    ['USD', '129.9', 12_990],
-    ['USD', '129', 12_900],
-    ['USD', '0.10', 10],
-    ['USD', '1.230000', 123],
-    ['USD', ' 5.', 500],
-    ['JPY', '1500', 1_500],
-    ['JPY', '1500.00', 1_500],
-    ['BHD', '1.234', 1_234],
-    ['USD', '90071992547.99', 9_007_199_254_799],
-  ])('the %s price "%s" is parsed as %i minor units', (currency, text, amount) => {
-    expect(parsePrice(text, initialCurrency(currency).digits)).toBe(amount)
-  })
-
-  test.each([
-    ['USD', '1.234'],
-    ['JPY', '1.5'],
-    ['USD', '-1'],
-    ['USD', '1,000'],
-    ['USD', '1e3'],
-    ['USD', ''],
-    ['USD', '.5'],
-    ['USD', '$5'],
-  ])('the %s price "%s" is rejected', (currency, text) => {
-    expect(typeof parsePrice(text, initialCurrency(currency).digits)).toBe('string')
-  })
-
   test('are formatted with the currency’s number of decimal places', () => {
     expect(formatPrice(5, 2)).toBe('0.05')
     expect(formatPrice(12_999, 2)).toBe('129.99')

@@ -53,7 +53,7 @@ test('the admin names the legal pages that keep a language from being published'
   await putTerms(app, '<p>Pay.</p>')
   const form = readFormFields((await client.get(listPath)).text, 'settings-form')
   const { status, text } = await client.post(listPath, { ...form, fr: 'published' })
-  expect([status, text]).toEqual([400, expect.stringContaining('before you publish fr: Terms')])
+  expect([status, text]).toEqual([400, expect.stringContaining('before you publish French: Terms')])
 })
 
 test('the dashboard warns when a legal page has no translation in a published language', async () => {

@@ -32,7 +32,7 @@ test('a language is published only once the title and text of each legal page ar
   const { app } = await startWithFrench()
   await putTerms(app, '<p>Pay.</p>')
   await writeTexts(app, [{ source: 'Terms', translation: 'CGV' }])
-  expect((await putLanguages(app, ['fr', true])).text).toContain('before you publish fr: Terms')
+  expect((await putLanguages(app, ['fr', true])).text).toContain('before you publish French: Terms')
   await writeTexts(app, [{ source: '<p>Pay.</p>', translation: '<p>Payez.</p>' }])
   expect((await putLanguages(app, ['fr', true], ['it', false])).status).toBe(200)
   expect((await fetchFrom(app, '/api/languages')).json['items']).toEqual([

@@ -1,14 +1,17 @@
 /** The types of inputs. Each is required unless it is made `optional()`. */
 
 import { randomUUID } from 'node:crypto'
-import { z } from 'zod'
 import type { AppContext } from '#http/core/context.ts'
 import { emailField } from '#http/core/routes/request-schemas.ts'
 import { hidden } from '#http/core/ui/components.ts'
 import { getAdminLanguage, t } from '#http/core/ui/i18n/admin.ts'
-import { parsePrice, formatPrice } from '#http/core/ui/i18n/price.ts'
 import { markdownToHtml, tooComplex } from '#http/core/ui/markdown.ts'
-import { priceAmountMax, percentSchema, normalizePercent } from '#util/money.ts'
+import { readDay } from '#http/core/values/dates.ts'
+import { readWeight } from '#http/core/values/measures.ts'
+import { isRefusal, refuseSign, type Refusal } from '#http/core/values/numbers.ts'
+import { readQuantity } from '#http/core/values/quantities.ts'
+import { readPercent } from '#http/core/values/rates.ts'
+import { percentSchema } from '#util/money.ts'
 import {
   checkbox,
   field,
@@ -29,7 +32,16 @@ import {
   parseInputs,
   renderInputs,
 } from './input.ts'
-import { readPercent, type AmountFormat, formatDecimal, readDecimal, getAmountFormat } from './numbers.ts'
+import {
+  describeRefusal,
+  formatAmount,
+  formatDecimal,
+  getAmountFormat,
+  readTypedAmount,
+  toWritten,
+  type AmountFormat,
+  type AmountRange,
+} from './numbers.ts'
 
 /** How an input looks, and what it says about invalid text. */
 export type InputOptions = Partial<Omit<Field, 'label' | 'isOptional'>> & {
@@ -42,8 +54,6 @@ export type InputOptions = Partial<Omit<Field, 'label' | 'isOptional'>> & {
   /** Matches the paths of additional server-side field errors to show at this input. */
   readonly errorPath?: RegExp
 }
-
-const daySchema = z.iso.date()
 
 function control<Value>(
   label: string,
@@ -67,24 +77,6 @@ function control<Value>(
     },
     render: (form, name) => field(form, { ...options, name, label, isOptional: form.isOptional ?? false }),
   })
-}
-
-/** The range of a number, in units of 10^-`digits`. */
-type Range = { readonly digits: number; readonly min: number; readonly max: number }
-
-function parseNumber(decimal: string, { digits, min, max }: Range): number | Invalid {
-  const formatLimit = (limit: number): string =>
-    formatDecimal(String(limit / 10 ** digits), getAdminLanguage())
-  if (/^[-−]/.test(decimal)) return new Invalid(t('Must not be negative.'))
-  if (!/^\d+(?:\.\d*)?$/.test(decimal)) return new Invalid(t('Enter a number, without a unit or symbol.'))
-  if (Number(decimal) > max / 10 ** digits)
-    return new Invalid(t('Must be at most {max}.', { max: formatLimit(max) }))
-  const value = parsePrice(decimal, digits)
-  if (typeof value !== 'number')
-    return new Invalid(
-      digits === 0 ? t('Enter a whole number.') : t('Enter at most {digits} decimal places.', { digits }),
-    )
-  return value < min ? new Invalid(t('Must be at least {min}.', { min: formatLimit(min) })) : value
 }
 
 /**
@@ -131,39 +123,70 @@ export class InputTypes {
 
   /** A day, such as `2027-01-31`. */
   day(label: string, options: InputOptions = {}): Input<string> {
-    const parse = (text: string) =>
-      daySchema.safeParse(text).data ?? new Invalid(t('Enter a date, such as 2027-01-31.'))
+    const parse = (text: string) => readDay(text) ?? new Invalid(t('Enter a date, such as 2027-01-31.'))
     return control(label, { type: 'date', ...options }, parse)
   }
 
-  /**
-   * A decimal number that is stored as an integer in units of 10^-`digits`. With 3 digits, a typed 1.5 (kg)
-   * is 1500 (g).
-   */
-  decimal(label: string, range: Range, options: InputOptions = {}): Input<number> {
-    return this.#number(label, range, options, (value) => String(value / 10 ** range.digits))
+  /** A weight of at most `max` grams. It is shown in kilograms, and may be typed with any unit. */
+  weight(label: string, max: number, options: InputOptions = {}): Input<number> {
+    const { locale } = this.#format
+    const format = (grams: number): string => formatDecimal(String(grams / 1_000), locale)
+    const parse = (text: string): number | Invalid => {
+      const grams = readWeight(toWritten(text, locale), 'kg')
+      if (isRefusal(grams))
+        return new Invalid(describeRefusal(grams, text, locale, t('Enter a weight, such as 2 kg or 250 g.')))
+      return grams > max ? new Invalid(t('Must be at most {max}.', { max: `${format(max)} kg` })) : grams
+    }
+    return this.#number(label, options, parse, format)
   }
 
   /** A whole number from `min` through `max`. */
   integer(label: string, min: number, max: number, options: InputOptions = {}): Input<number> {
-    return this.decimal(label, { digits: 0, min, max }, { inputMode: 'numeric', ...options })
+    const { locale } = this.#format
+    const parse = (text: string): number | Invalid => {
+      const refuse = (refusal: Refusal): Invalid => {
+        const isFraction = refusal.refused === 'decimals'
+        const expected = isFraction
+          ? t('Enter a whole number.')
+          : t('Enter a number, without a unit or symbol.')
+        return new Invalid(describeRefusal(refusal, text, locale, expected))
+      }
+      const read = readQuantity(toWritten(text, locale), false)
+      if (isRefusal(read)) return refuse(read)
+      const signRefusal = refuseSign(read)
+      if (signRefusal !== undefined) return refuse(signRefusal)
+      if (read.quantity > max)
+        return new Invalid(t('Must be at most {max}.', { max: max.toLocaleString(getAdminLanguage()) }))
+      return read.quantity < min
+        ? new Invalid(t('Must be at least {min}.', { min: String(min) }))
+        : read.quantity
+    }
+    return this.#number(label, { inputMode: 'numeric', ...options }, parse, String)
   }
 
   /** An amount of money, parsed to minor units. The currency code is appended to the label. */
-  money(label: string, options: InputOptions = {}): Input<number> {
-    const { code, digits } = this.#format
-    const range = { digits, min: 0, max: priceAmountMax }
-    return this.#number(`${label} (${code})`, range, options, (amount) => formatPrice(amount, digits))
+  money(label: string, options: InputOptions & AmountRange = {}): Input<number> {
+    const { code, locale, digits } = this.#format
+    const parse = (text: string): number | Invalid => {
+      const amount = readTypedAmount(text, this.#format, options)
+      return typeof amount === 'number' ? amount : new Invalid(amount)
+    }
+    return this.#number(`${label} (${code})`, options, parse, (amount) =>
+      formatAmount(amount, locale, digits),
+    )
   }
 
   /** A percentage as decimal text, such as `8.875`. */
   percent(label: string, options: InputOptions = {}): Input<string> {
     const missing = t('Enter a percentage from 0 to 100, with at most four decimal places.')
-    return control<string>(
-      `${label} (%)`,
-      { ...numeric, missing, ...options },
-      (text) => percentSchema.safeParse(normalizePercent(readPercent(text))).data ?? new Invalid(missing),
-      (percent) => formatDecimal(percent, this.#format.locale),
+    const parse = (text: string): string | Invalid => {
+      const read = readPercent({ text })
+      return isRefusal(read) || !percentSchema.safeParse(read.percent).success
+        ? new Invalid(missing)
+        : read.percent
+    }
+    return control<string>(`${label} (%)`, { ...numeric, missing, ...options }, parse, (percent) =>
+      formatDecimal(percent, this.#format.locale),
     )
   }
 
@@ -237,12 +260,13 @@ export class InputTypes {
     })
   }
 
-  #number(label: string, range: Range, options: InputOptions, toDecimal: (value: number) => string) {
-    const { locale } = this.#format
-    const parse = (text: string) => parseNumber(readDecimal(text, locale), range)
-    return control<number>(label, { ...numeric, missing: t('Enter a number.'), ...options }, parse, (value) =>
-      formatDecimal(toDecimal(value), locale),
-    )
+  #number(
+    label: string,
+    options: InputOptions,
+    parse: (text: string) => number | Invalid,
+    format: (value: number) => string,
+  ): Input<number> {
+    return control(label, { ...numeric, missing: t('Enter a number.'), ...options }, parse, format)
   }
 }
 

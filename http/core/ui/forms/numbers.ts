@@ -2,10 +2,13 @@
 
 import type { AppContext } from '#http/core/context.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
-import { formatPrice, getSeparators, parsePrice } from '#http/core/ui/i18n/price.ts'
+import { formatPrice, getSeparators } from '#http/core/ui/i18n/price.ts'
+import { readAmount } from '#http/core/values/amounts.ts'
+import { isCurrency } from '#http/core/values/currencies.ts'
+import { isRefusal, type Refusal, type Written } from '#http/core/values/numbers.ts'
+import { readQuantity } from '#http/core/values/quantities.ts'
 import type { Currency } from '#util/currencies.ts'
-import { truncate } from '#util/unicode.ts'
-import { toPlainText } from './typed-text.ts'
+import { priceAmountMax } from '#util/money.ts'
 
 /** The shop's currency, and the locale in which forms write its amounts. */
 export type AmountFormat = Currency & { readonly locale: string }
@@ -16,46 +19,28 @@ export function getAmountFormat({ node, i18n }: Pick<AppContext, 'node' | 'i18n'
 }
 
 /**
- * Matches an ambiguous number such as `1.299`, whose separator groups thousands in some locales and starts
- * the decimals in others.
+ * Returns a field's text for a reader in `../../values/`. Any locale's notation is accepted, such as `49,90` or
+ * `1,299.50`. Misreading `1.299` would be wrong by a factor of 1,000. So that number is accepted only if `locale`
+ * gives it the reading that its kind of value usually has.
  */
-const twoReadings = /^[-+]?[1-9]\d{0,2}([.,])\d{3}$/
-/**
- * Matches a number with digit grouping: a sign, groups of three digits (or of two before the last group, as
- * in India), and optional decimals.
- */
-const grouped = /^([-+]?)([1-9]\d{0,2}([., '’])(?:\d{2,3}\3){0,5}\d{3})(?:(?!\3)[.,](\d*))?$/
-const ungrouped = /^([-+]?)(?=[.,]?\d)(\d*)(?:[.,](\d*))?$/
-
-function clean(typed: string): string {
-  return toPlainText(typed).replaceAll('٫', '.').replaceAll('٬', ' ')
+export function toWritten(text: string, locale: string): Written {
+  const { decimal, group } = getSeparators(locale)
+  return {
+    text: text.trim(),
+    settle(mark, usual) {
+      const reading = mark === decimal ? 'decimals' : mark === group ? 'thousands' : undefined
+      return (usual?.reading ?? reading) === reading ? reading : undefined
+    },
+  }
 }
 
-/**
- * Converts a typed number to decimal text with a point and without grouping. It accepts the notation of any
- * locale, such as `49,90` or `1,299.50`. `locale` matters only for an ambiguous number such as `1.299`, which
- * is 1299 in German. Text that is not a number is returned trimmed.
- */
-export function readDecimal(typed: string, locale: string): string {
-  const text = clean(typed)
-  const mark = twoReadings.exec(text)?.[1]
-  const isDecimal = mark !== undefined && mark !== getSeparators(locale).group
-  const [, sign, whole, , fraction] = (isDecimal ? null : grouped.exec(text)) ?? []
-  const [, plainSign, plainWhole, plainFraction] = ungrouped.exec(text) ?? []
-  if (whole !== undefined) return joinDecimal(sign, whole.replace(/\D/g, ''), fraction)
-  return plainWhole === undefined ? typed.trim() : joinDecimal(plainSign, plainWhole, plainFraction)
-}
-
-function joinDecimal(sign: string | undefined, whole: string, fraction = ''): string {
-  return `${sign === '-' ? '-' : ''}${whole || '0'}${fraction === '' ? '' : `.${fraction}`}`
-}
-
-/**
- * Like `readDecimal`, for a percentage with an optional `%`. A percentage has no thousands separator, so
- * `8.875` and `8,875` mean the same in every locale.
- */
-export function readPercent(typed: string): string {
-  return readDecimal(typed.replace(/%\s*$/, '').replace(',', '.'), 'en')
+/** Returns a field's error for a refusal. `expected` says what to enter, for a text of the wrong form. */
+export function describeRefusal(refusal: Refusal, text: string, locale: string, expected: string): string {
+  if (refusal.refused === 'negative') return t('Must not be negative.')
+  if (refusal.refused === 'plus') return t('Enter the number itself, without a plus sign.')
+  if (refusal.refused !== 'ambiguous') return expected
+  const values = { text: text.trim(), small: formatDecimal(refusal.small, locale), large: refusal.large }
+  return t('"{text}" can mean {small} or {large}. Leave out any thousands separator.', values)
 }
 
 /** Writes decimal text with the locale's decimal mark, for the value of an input. */
@@ -63,27 +48,36 @@ export function formatDecimal(decimal: string, locale: string): string {
   return decimal.replace('.', getSeparators(locale).decimal)
 }
 
-/**
- * Parses a typed amount of money to minor units. Returns an error message if it is invalid.
- *
- * An amount such as `1.299` is ambiguous, and misreading it would be wrong by a factor of 1,000. It is
- * accepted in two cases:
- * - As 1299, if the locale groups digits with that separator, and the currency has fewer than three decimals.
- * - As a decimal, if the separator is the locale's decimal mark, and the currency has at least three
- *   decimals.
- */
-export function readAmount(typed: string, locale: string, digits: number): number | string {
-  const text = clean(typed.replace(/^\s*\p{Sc}|\p{Sc}\s*$/u, ''))
-  const mark = twoReadings.exec(text)?.[1]
-  const { decimal, group } = getSeparators(locale)
-  if (mark !== undefined && mark !== (digits < 3 ? group : decimal))
-    return t('"{text}" is ambiguous', { text })
-  const number = readDecimal(text, locale)
-  if (!/^\d{1,12}(?:\.\d{1,12})?$/.test(number))
-    return t('"{text}" is not a price', { text: truncate(typed.trim(), 40) })
-  const amount = parsePrice(number, digits)
-  if (typeof amount === 'number') return amount
-  return digits === 0 ? t('a price has no decimals') : t('a price has at most {digits} decimals', { digits })
+/** The limits of a typed amount, in minor units. An amount that `isSigned` is a change. */
+export type AmountRange = {
+  readonly isPositive?: boolean
+  readonly max?: number
+  readonly isSigned?: boolean
+}
+
+/** Reads a typed amount of money in minor units. Returns an error message if it is invalid. */
+export function readTypedAmount(
+  text: string,
+  format: AmountFormat,
+  range: AmountRange = {},
+): number | string {
+  const { locale, code, digits } = format
+  const { isPositive = false, max = priceAmountMax, isSigned = false } = range
+  const read = readAmount(toWritten(text, locale), format, { max, isSigned })
+  if (!isRefusal(read)) return isPositive && read.amount === 0 ? t('Enter an amount above 0.') : read.amount
+  if (read.refused === 'large') return t('Must be at most {max}.', { max: formatAmount(max, locale, digits) })
+  if (read.refused === 'decimals')
+    return digits === 0 ? t('Enter a whole number.') : t('Enter at most {digits} decimal places.', { digits })
+  if (read.refused === 'unit' && isCurrency(read.unit))
+    return t('Enter the amount in {code}, not in {unit}.', { code, unit: read.unit })
+  const expected = t('Enter an amount such as {example}.', { example: formatAmount(12_999, locale, digits) })
+  return describeRefusal(read, text, locale, expected)
+}
+
+/** Reads a typed number of units from 0 through `max`. An empty field is 0. Returns null for any other text. */
+export function readTypedUnits(text: string, max: number): number | null {
+  const read = readQuantity({ text: text.trim() || '0', settle: () => undefined })
+  return isRefusal(read) || read.sign !== '' || read.quantity > max ? null : read.quantity
 }
 
 /** Formats minor units for the value of an input. */

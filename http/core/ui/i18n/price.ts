@@ -1,16 +1,3 @@
-/**
- * Parses a decimal price to minor units without floating-point arithmetic. Returns an error message if it is
- * invalid.
- */
-export function parsePrice(text: string, digits: number): number | string {
-  const match = /^(\d{1,12})(?:\.(\d{0,12}))?$/.exec(text.trim())
-  if (match === null) return `"${text.slice(0, 40)}" is not a price`
-  const [, whole = '', fraction = ''] = match
-  // Extra decimal places are allowed if they are zeros (1500.00 yen).
-  if (/[^0]/.test(fraction.slice(digits))) return `a price has at most ${digits} digits after the point`
-  return Number(whole + fraction.slice(0, digits).padEnd(digits, '0'))
-}
-
 /** Formats minor units, which may be negative, as a decimal number with `digits` places. */
 export function formatPrice(amount: number, digits: number): string {
   if (amount < 0) return `-${formatPrice(-amount, digits)}`

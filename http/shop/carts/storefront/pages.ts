@@ -20,6 +20,7 @@ import {
 import { keyField } from '#http/core/routes/request-schemas.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { hiddenWithKey, paragraph, titledView } from '#http/core/ui/components.ts'
+import { readTypedUnits } from '#http/core/ui/forms/numbers.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import type { ErrorMessages } from '#http/core/ui/problem-view.ts'
@@ -48,7 +49,7 @@ import { estimateCart, enterCode, type Estimate } from './estimate.ts'
 import { cartChangeForm, emptyCart, cartView } from './view.ts'
 
 /** Parses a quantity field to a number, or to null if it is not one to three digits. */
-const quantity = z.string().transform((text) => (/^\s*\d{1,3}\s*$/.test(text) ? Number(text) : null))
+const quantity = z.string().transform((text) => (text.trim() === '' ? null : readTypedUnits(text, 999)))
 const addForm = z
   .object({
     key: keyField.optional(),

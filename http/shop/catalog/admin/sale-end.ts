@@ -1,12 +1,16 @@
 /** The start and end of a sale as staff enter and read them. */
 
-import { z } from 'zod'
 import type { AppContext } from '#http/core/context.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import { toLastInstant, toStartOfDay } from '#http/core/ui/i18n/days.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
+import { readDay } from '#http/core/values/dates.ts'
 
-const daySchema = z.iso.date().startsWith('2')
+/** Reads the day of a sale. The catalog stores only instants of this millennium. */
+function readSaleDay(text: string): string | null {
+  const day = readDay(text)
+  return day?.startsWith('2') ? day : null
+}
 
 /**
  * Returns the instant at which a sale ends, given its `lastDay` in the shop's time zone. An empty `lastDay`
@@ -17,9 +21,9 @@ export function readSaleEnd(
   lastDay: string,
 ): { readonly endsAt: string | null } | { readonly error: string } {
   if (lastDay === '') return { endsAt: null }
-  if (!daySchema.safeParse(lastDay).success)
-    return { error: t('Enter the last day as a date, such as 2027-01-31.') }
-  const endsAt = toStartOfDay(lastDay, i18n.timeZone, 1)
+  const day = readSaleDay(lastDay)
+  if (day === null) return { error: t('Enter the last day as a date, such as 2027-01-31.') }
+  const endsAt = toStartOfDay(day, i18n.timeZone, 1)
   return Date.parse(endsAt) > node.clusterTime.calendarMs()
     ? { endsAt }
     : { error: t('The last day of the sale has passed.') }
@@ -30,8 +34,9 @@ export function readSaleStart(
   { i18n }: AppContext,
   firstDay: string,
 ): { readonly startsAt: string } | { readonly error: string } {
-  return daySchema.safeParse(firstDay).success
-    ? { startsAt: toStartOfDay(firstDay, i18n.timeZone) }
+  const day = readSaleDay(firstDay)
+  return day !== null
+    ? { startsAt: toStartOfDay(day, i18n.timeZone) }
     : { error: t('Enter the first day as a date, such as 2027-01-31.') }
 }
 

@@ -7,14 +7,15 @@ import { hidden, itemList, paragraph, smallText } from '#http/core/ui/components
 import { toQueryString, type QueryValues } from '#http/core/ui/format.ts'
 import type { FormValues } from '#http/core/ui/forms/fields.ts'
 import { formatAmount } from '#http/core/ui/forms/numbers.ts'
-import { toPlainText } from '#http/core/ui/forms/typed-text.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
-import { parsePrice } from '#http/core/ui/i18n/price.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { readAmount } from '#http/core/values/amounts.ts'
+import { isRefusal, type Written } from '#http/core/values/numbers.ts'
 import type { productsQuery } from '#http/shop/catalog/schemas.ts'
 import type { FacetCount, ProductFacets } from '#node/shop/search/product-query.ts'
 import type { Currency } from '#util/currencies.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
+import { orderTotalMax } from '#util/money.ts'
 import type { Translate } from '#util/text-contexts.ts'
 
 /** What the facet menus need to render their links. */
@@ -62,13 +63,12 @@ export function parseTypedFilters(query: FormValues, currency: Currency) {
   return { params, isPriceInvalid }
 }
 
-/** Converts a typed price to minor units. Accepts both `$1,000.50` and `1.000,50 €`. */
-function parseTypedPrice(text: string, { digits }: Currency) {
-  const plain = toPlainText(text).replace(/[\s'’\p{Sc}]/gu, '')
-  // Remove thousands separators, which are a point or comma followed by exactly three digits. In a currency
-  // with three decimals, the last separator is the decimal mark instead.
-  const whole = plain.replace(digits === 3 ? /[.,](?=\d{3}[.,])/g : /[.,](?=\d{3}(?!\d))/g, '')
-  return parsePrice(whole.replace(',', '.'), digits)
+/** Converts a typed price to minor units. Accepts both `€1,000.50` and `1.000,50 €`, but no other currency. */
+function parseTypedPrice(text: string, currency: Currency): number | null {
+  // A filter changes nothing and shows its bounds, so `1.000` gets its usual reading without a question.
+  const written: Written = { text: text.trim(), settle: (_, usual) => usual?.reading }
+  const read = readAmount(written, currency, { max: orderTotalMax })
+  return isRefusal(read) ? null : read.amount
 }
 
 /** Returns the URL of the list with a `change` to its filters. An empty value removes a filter. */

@@ -18,7 +18,7 @@ import {
 } from '#http/core/ui/components.ts'
 import { createMoneyFormat } from '#http/core/ui/format.ts'
 import { disclosure, field, type Field, flagBox, type FormState, pair } from '#http/core/ui/forms/fields.ts'
-import { formatAmount, readAmount } from '#http/core/ui/forms/numbers.ts'
+import { readTypedAmount } from '#http/core/ui/forms/numbers.ts'
 import { msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { getRefundable, mustAwaitDispute, type Refundable } from '#http/shop/orders/payment/refunds.ts'
@@ -50,6 +50,7 @@ import { referenceLengthMax, type OrderRecord } from '#node/shop/orders/order.ts
 import type { PaymentMethod } from '#node/shop/orders/payment-methods.ts'
 import { isPaidAtGateway, type PaymentRecord } from '#node/shop/payments/payment.ts'
 import { roundRefund } from '#node/shop/payments/rounding.ts'
+import { orderTotalMax } from '#util/money.ts'
 import { withCardRefunds } from './card-refunds.ts'
 import { stepForm, toTypedMoney, voidAnywayBox } from './components.ts'
 
@@ -113,13 +114,8 @@ export function readMoney(
   typed: string,
   min: 0 | 1,
 ): number | string {
-  const { digits } = node.currency.resolve(order.currency)
-  const amount = readAmount(typed, i18n.locale, digits)
-  if (typeof amount === 'number' && Number.isSafeInteger(amount))
-    return amount < min ? t('Enter an amount above 0.') : amount
-  return t('Enter an amount such as {example}.', {
-    example: formatAmount(12 * 10 ** digits, i18n.locale, digits),
-  })
+  const format = { ...node.currency.resolve(order.currency), locale: i18n.locale }
+  return readTypedAmount(typed, format, { isPositive: min === 1, max: orderTotalMax })
 }
 
 function moneyForm(

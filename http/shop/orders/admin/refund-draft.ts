@@ -7,6 +7,7 @@ import { sum } from 'es-toolkit/math'
 import type { AppContext } from '#http/core/context.ts'
 import type { Errors, FormValues } from '#http/core/ui/forms/fields.ts'
 import { readTrimmed } from '#http/core/ui/forms/form-input.ts'
+import { readTypedUnits } from '#http/core/ui/forms/numbers.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import { isGatewayRefund } from '#http/shop/orders/payment/refunds.ts'
 import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
@@ -100,8 +101,8 @@ function readQuantities(
   errors: Record<string, string>,
 ): number[] {
   return maxima.map((max, line) => {
-    const text = readTrimmed(typed, `quantity-${line}`)
-    if (/^\d*$/.test(text) && Number(text) <= max) return Number(text)
+    const quantity = readTypedUnits(readTrimmed(typed, `quantity-${line}`), max)
+    if (quantity !== null) return quantity
     errors[`quantity-${line}`] = t('Enter a quantity from 0 to {max}.', { max })
     return 0
   })

@@ -29,6 +29,7 @@ import {
   type FormState,
   type FormValues,
 } from '#http/core/ui/forms/fields.ts'
+import { readTypedUnits } from '#http/core/ui/forms/numbers.ts'
 import { t, tHtml } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { lineMetadataHtml } from '#http/shop/orders/metadata.ts'
@@ -77,10 +78,11 @@ export function readShipmentLines(
 ): { lines?: LineUnits[]; errors: Errors } {
   const errors: Record<string, string> = {}
   const named = countShippable(order, typed['hasLeft'] === 'true').flatMap((max, line) => {
-    const text = typed[`ship-${line}`]?.trim()
-    if (text !== undefined && !(/^\d*$/.test(text) && Number(text) <= max))
-      errors[`ship-${line}`] = t('Enter a quantity from 0 to {max}.', { max })
-    return text === undefined ? [] : { line, quantity: Number(text) }
+    const text = typed[`ship-${line}`]
+    if (text === undefined) return []
+    const quantity = readTypedUnits(text, max)
+    if (quantity === null) errors[`ship-${line}`] = t('Enter a quantity from 0 to {max}.', { max })
+    return { line, quantity: quantity ?? 0 }
   })
   const lines = named.filter(({ quantity }) => quantity > 0)
   if (named.length > 0 && lines.length === 0)

@@ -5,20 +5,14 @@
 
 import { z } from 'zod'
 import type { AppContext } from '#http/core/context.ts'
-import { parseCode } from '#http/core/csv/cells.ts'
 import type { ColumnFields } from '#http/core/csv/columns.ts'
 import type { Table } from '#http/core/csv/open.ts'
-import {
-  dropZeroDecimals,
-  type FileChoice,
-  listIgnored,
-  openFields,
-  readAllRows,
-} from '#http/core/csv/small-table.ts'
+import { type FileChoice, listIgnored, openFields, readAllRows } from '#http/core/csv/small-table.ts'
 import { unreadable, type Column, type Row } from '#http/core/csv/table.ts'
 import { isErrorValue } from '#http/core/csv/values-in-text.ts'
 import { computeCommandId } from '#http/core/routes/input.ts'
 import { msg } from '#http/core/ui/i18n/admin.ts'
+import { dropZeroDecimals, readFreeCode } from '#http/core/values/codes.ts'
 import { fitsTracking, parseLink, splitTracking, toTracking } from '#http/shop/orders/carriers.ts'
 import { formatRevision } from '#http/shop/orders/serializers.ts'
 import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
@@ -166,7 +160,7 @@ export async function readTrackingRows(table: Table, carrier: string) {
 
 /** Returns the tracking numbers in a row or, if the row is invalid, the outcome that says why. */
 function readNumbers({ tracking, carrier, url }: TrackingRow): string[] | Outcome {
-  const cell = parseCode(tracking)
+  const cell = readFreeCode(tracking)
   if (cell === null) return 'rounded'
   const numbers = splitTracking(cell)
   // Treat a text that is no link and has no digit, such as `#N/A` or `-`, as a missing tracking number.
@@ -256,7 +250,7 @@ export async function importTracking(
   rows: readonly TrackingRow[],
   options: Options,
 ): Promise<TrackingResult[]> {
-  const groups = Map.groupBy(rows, ({ reference }) => parseOrderNumber(parseCode(reference) ?? ''))
+  const groups = Map.groupBy(rows, ({ reference }) => parseOrderNumber(readFreeCode(reference) ?? ''))
   const results = await mapConcurrently(groups, concurrentOrdersMax, async ([number, group]) => {
     let order: OrderRecord | null = null
     let outcomes: Outcome[] = group.map(() => 'unknown-order')

@@ -3,7 +3,7 @@
  * the postal code, to see more than the order's public view. That question is the challenge.
  */
 
-import { toPlainText } from '#http/core/ui/forms/typed-text.ts'
+import { toPlainText } from '#http/core/values/plain-text.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 
 /**

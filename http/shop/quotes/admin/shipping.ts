@@ -183,7 +183,7 @@ function pickupInput(input: InputTypes) {
 function rateInputs(input: InputTypes, { shop }: AdminVisit) {
   const { country, pricesIncludeTax } = shop.node.quotes.checkoutSettings
   const weight = (label: string, name: string) =>
-    input.decimal(label, { digits: 3, min: 0, max: weightGramsMax }, { name, marker: '' }).optional()
+    input.weight(label, weightGramsMax, { name, marker: '' }).optional()
   const days = (label: string, options: InputOptions) =>
     input.integer(label, 0, deliveryDaysMax, { ...options, marker: '' }).optional()
   const places = (label: string, hint: string) =>

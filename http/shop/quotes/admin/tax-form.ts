@@ -5,6 +5,7 @@ import { type Choice, disclosure, pair, section, toChoices } from '#http/core/ui
 import { Input, Invalid } from '#http/core/ui/forms/input.ts'
 import type { InputTypes } from '#http/core/ui/forms/inputs.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
+import { readTaxClass } from '#http/core/values/codes.ts'
 import { getAddressRules } from '#http/shop/addresses/rules.ts'
 import { exemptionNoteLengthMax, type getReason } from '#node/shop/quotes/exemption.ts'
 import { otherCountries } from '#node/shop/quotes/places.ts'
@@ -120,6 +121,10 @@ function rateInputs(input: InputTypes, shop: AppContext, country: string, stored
           'Empty for the standard rate. Enter a name, such as Reduced, and then choose it on your products.',
         ),
       })
+      .convert(
+        (name) => readTaxClass(name, shop.node.quotes.taxClasses()),
+        (name) => name ?? undefined,
+      )
       .optional(),
     firstDay: input
       .day(t('First day'), {

@@ -57,7 +57,7 @@ export const taxTablePages = editPages({
     }),
   }),
   save: async ({ rates }, { shop, revision }) =>
-    savePlan(shop, await planTable(shop, await readTaxText(rates, 'rates'), 'rates', true), revision),
+    savePlan(shop, await planTable(shop, await readTaxText(shop, rates, 'rates'), 'rates', true), revision),
   next: toDoneHref,
   layout: ({ rates }, { shop }) => {
     const instructions = tHtml(

@@ -65,6 +65,8 @@ export type Line = {
   readonly columns: Columns | null
   /** Whether the row follows WooCommerce's rules: it may list places, and its priorities are added up. */
   readonly isWooCommerce: boolean
+  /** The unit in the title of the rate's column, such as `%`. */
+  readonly rateUnit?: string | undefined
 }
 type Columns = { readonly [field in Field]?: number }
 
@@ -141,12 +143,18 @@ export function openTitled(header: Header): typeof readUntitled {
     (columns.priority ?? columns.compound) !== undefined ||
     header.names.some((name) => normalizeTitle(name) === 'postcodezip')
   const width = Math.max(countCells(header.titles), ...found.map(([, column = 0]) => column + 1))
+  const rateUnit = header.findUnit(columns.rate)
   return (row, dates) => {
     const count = countCells(row.cells)
     if (count === width + 1 && columns.firstDay === undefined && dates.read(row, width) !== null) {
       header.keepAt(width)
-      return { row, columns: { ...columns, firstDay: width }, isWooCommerce }
+      return { row, columns: { ...columns, firstDay: width }, isWooCommerce, rateUnit }
     }
-    return { row, columns: count > Math.max(width, header.titles.length) ? null : columns, isWooCommerce }
+    return {
+      row,
+      columns: count > Math.max(width, header.titles.length) ? null : columns,
+      isWooCommerce,
+      rateUnit,
+    }
   }
 }

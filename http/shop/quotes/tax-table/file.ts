@@ -5,7 +5,6 @@ import type { AppContext } from '#http/core/context.ts'
 import { quote } from '#http/core/csv/cells.ts'
 import { parseChoices } from '#http/core/csv/columns.ts'
 import { DateReader } from '#http/core/csv/dates.ts'
-import { NumberReader } from '#http/core/csv/numbers.ts'
 import { openTable, type Table } from '#http/core/csv/open.ts'
 import { listIgnored, readAllRows, type FileChoice } from '#http/core/csv/small-table.ts'
 import { Header, Row } from '#http/core/csv/table.ts'
@@ -62,6 +61,10 @@ async function splitBlocks(first: Header | null, rows: readonly Row[]): Promise<
   return blocks
 }
 
+function createReaders({ node, i18n }: AppContext, dates: DateReader): Readers {
+  return { dates, timeZone: i18n.timeZone, taxClasses: node.quotes.taxClasses() }
+}
+
 async function readBlocks(
   blocks: readonly Block[],
   readers: Readers,
@@ -111,7 +114,7 @@ export async function readTaxFile(shop: AppContext, file: TaxFile, field: string
     throw invalidField('columns', message, message)
   }
   const blocks = await splitBlocks(isUntitled ? null : header, all)
-  const table = await readBlocks(blocks, file, field)
+  const table = await readBlocks(blocks, createReaders(shop, file.dates), field)
   const today = new Date(shop.now()).toISOString().slice(0, 10)
   if (!chosen.has('firstDay'))
     for (const block of blocks) await requireNoFutureDay(block, file.dates, today, field)
@@ -137,7 +140,7 @@ function splitLine(line: string): string[] {
  * WooCommerce's order can be pasted below them.
  * @throws `invalid-request`, also for a column that would be ignored, because the editor has no preview
  */
-export async function readTaxText(text: string, field: string): Promise<TaxTable> {
+export async function readTaxText(shop: AppContext, text: string, field: string): Promise<TaxTable> {
   const rows: Row[] = []
   let line = 0
   await forEachInTurns(text.matchAll(/([^\r\n]*)(?:\r\n?|\n|$)/g), ([, content = '']) => {
@@ -145,7 +148,7 @@ export async function readTaxText(text: string, field: string): Promise<TaxTable
     const cells = /^(?:[\s,;]*|sep=.)$/.test(content) ? [] : splitLine(content)
     if (!cells.every((cell, column) => cell.trim() === heads[column])) rows.push(new Row(line, cells))
   })
-  const readers = { numbers: new NumberReader(), dates: new DateReader() }
+  const readers = createReaders(shop, new DateReader())
   const { ignored, ...table } = await readBlocks(await splitBlocks(null, rows), readers, field)
   if (ignored.length === 0) return table
   const values = { title: quote(ignored[0]!) }

@@ -1,17 +1,21 @@
 /** Writes tax rates as the lines of a table, and converts the cells of a line to a rate. */
 
 import { stringify } from 'csv-stringify/sync'
-import { parseBoolean, parseCode } from '#http/core/csv/cells.ts'
-import { toNumber } from '#http/core/csv/numbers.ts'
+import { parseBoolean } from '#http/core/csv/cells.ts'
+import { describeDoubt, getNumberText } from '#http/core/csv/numbers.ts'
 import type { Table } from '#http/core/csv/open.ts'
-import { dropZeroDecimals } from '#http/core/csv/small-table.ts'
 import { isErrorValue } from '#http/core/csv/values-in-text.ts'
-import { formatDecimal, readPercent } from '#http/core/ui/forms/numbers.ts'
+import { formatDecimal } from '#http/core/ui/forms/numbers.ts'
+import { readCode, readTaxClass } from '#http/core/values/codes.ts'
+import { toLocalDay } from '#http/core/values/dates.ts'
+import { isRefusal, type Refusal } from '#http/core/values/numbers.ts'
+import { readQuantity } from '#http/core/values/quantities.ts'
+import { readPercent, type Percent } from '#http/core/values/rates.ts'
 import type { Exemption } from '#node/shop/quotes/exemption.ts'
 import type { TaxPart, TaxRate } from '#node/shop/quotes/tax-rate.ts'
 import type { FieldError } from '#util/field-errors.ts'
-import { withValues } from '#util/message.ts'
-import { normalizePercent } from '#util/money.ts'
+import { withValues, type Message } from '#util/message.ts'
+import { percentExpected } from '#util/money.ts'
 import type { Field, Line } from './columns.ts'
 import type { Row } from './woocommerce.ts'
 
@@ -45,7 +49,9 @@ function formatParts(parts: readonly TaxPart[], locale: string): string {
 export function formatRates(rates: readonly TaxRate[], locale: string): string {
   const rows = rates.map((rate) => {
     const { country, region, postalPrefix, taxClass, shipping, parts = [], city, exemption } = rate
-    const cells = [country, region, postalPrefix, taxClass, formatDecimal(rate.rate, locale), shipping]
+    // Without its percent sign, a rate below 1 could be taken for a fraction.
+    const percent = formatDecimal(rate.rate, locale) + (rate.rate.startsWith('0.') ? '%' : '')
+    const cells = [country, region, postalPrefix, taxClass, percent, shipping]
     cells.push(formatParts(parts, locale), city ?? '', exemption?.reason ?? '', exemption?.note ?? '')
     cells.push(rate.deductsHomeTax ? 'yes' : '', rate.firstDay ?? '')
     return cells.slice(0, cells.findLastIndex(Boolean) + 1)
@@ -64,29 +70,51 @@ function parseParts(cell: string, rate: string): TaxPart[] {
   if (matches.length === 1 || matches.includes(null)) return [{ name: cell, rate }]
   return matches.map((match) => {
     const [, name = '', percent = '', skip] = match!
+    const read = readPercent({ text: percent })
     return {
       name,
-      rate: normalizePercent(readPercent(percent)),
+      rate: isRefusal(read) ? percent : read.percent,
       ...(skip !== undefined && { skipsShipping: true }),
     }
   })
 }
 
-/** The readers of a table's numbers and dates. */
-export type Readers = Pick<Table, 'numbers' | 'dates'>
+/** The reader of a table's dates, and what the readers of other cells need to know of the shop. */
+export type Readers = Pick<Table, 'dates'> & {
+  readonly timeZone: string
+  /** The classes that the shop's rates have. */
+  readonly taxClasses: readonly string[]
+}
 
-/** Returns a line's percentage. A cell that is none is returned as it is, and validation then rejects it. */
-function readPercentCell({ row, columns }: Line, { numbers }: Readers): string {
-  const number = numbers.read(row, columns?.rate, 'decimals')
-  const isPercent = number !== null && 'whole' in number && !number.isNegative && /^%?$/.test(number.unit)
-  return isPercent ? normalizePercent(`${number.whole}.${number.fraction}`) : row.textOrEmpty(columns?.rate)
+/** Reads the cell of a line's rate. */
+export function readRateCell({ row, columns, rateUnit }: Line): Percent | Refusal {
+  return readPercent({ text: getNumberText(row, columns?.rate), titleUnit: rateUnit })
 }
 
 /** Returns a line's priority, which is 1 for an empty cell, or null if the cell is no whole number. */
-function readPriority({ row, columns }: Line, { numbers }: Readers): number | null {
+function readPriority({ row, columns }: Line): number | null {
   if (!row.isFilled(columns?.priority)) return 1
-  const number = numbers.read(row, columns?.priority, 'decimals')
-  return number !== null && 'whole' in number && Number.isInteger(toNumber(number)) ? toNumber(number) : null
+  const read = readQuantity({ text: getNumberText(row, columns?.priority), settle: () => 'decimals' }, false)
+  return isRefusal(read) ? null : read.quantity
+}
+
+/** The highest tax that a fraction is taken to stand for. Hungary's VAT is 27%. */
+const fractionMax = 0.3
+
+/**
+ * Asks whether a rate below 1 without a percent sign is a fraction, because scripts and formulas write 19% as
+ * 0.19. Other rates than a country's standard one may really be that low. Such a rate passes if no tax is as high
+ * as its fraction, or if it is a district's, and the title or the table `hasPercentages`.
+ */
+function checkFraction(line: Line, rate: TaxRate, priority: number, hasPercentages: boolean): Message | null {
+  const read = readRateCell(line)
+  if (isRefusal(read) || read.hasPercentSign || !read.percent.startsWith('0.')) return null
+  const isOfDistrict = Boolean(rate.postalPrefix) || Boolean(rate.city) || priority !== 1
+  const isStandard = !isOfDistrict && !rate.region && !rate.taxClass
+  if (!isStandard && Number(read.percent) > fractionMax) return null
+  if (isOfDistrict && (hasPercentages || line.rateUnit === '%')) return null
+  const values = { small: read.percent, large: String(Math.round(Number(read.percent) * 1e6) / 1e4) }
+  return withValues('can mean {small}% or {large}%; write it with a percent sign', values)
 }
 
 /** Reads a rule for shipping, or a yes or no. In WooCommerce's column, an empty cell means no. */
@@ -98,8 +126,9 @@ function readShipping(cell: string, { columns, isWooCommerce }: Line): TaxRate['
 
 /**
  * Converts a line to a tax rate, without validating it. Returns an error for a cell that has no one meaning.
+ * @param hasPercentages Whether the table has a rate of 1 or more without a percent sign.
  */
-export function readRate(line: Line, readers: Readers): Row | FieldError {
+export function readRate(line: Line, readers: Readers, hasPercentages: boolean): Row | FieldError {
   const { row, columns, isWooCommerce } = line
   const text = (field: Field): string => row.text(columns?.[field])?.replace(/[\t\r\n]+/g, ' ') ?? ''
   const place = (field: Field): string => (text(field) === '*' ? '' : text(field))
@@ -109,37 +138,32 @@ export function readRate(line: Line, readers: Readers): Row | FieldError {
     (field) => parseBoolean(text(field) || 'no') === undefined,
   )
   if (unclear !== undefined) return { path: unclear, message: 'must be yes or no' }
-  const priority = readPriority(line, readers)
+  const priority = readPriority(line)
   if (priority === null) return { path: 'priority', message: 'must be a whole number' }
   const date = readers.dates.read(row, columns?.firstDay)
   if (date !== null && 'ambiguity' in date) return { path: 'firstDay', message: date.ambiguity }
-  const percent = readPercentCell(line, readers)
+  if (date === null && text('firstDay') !== '')
+    return { path: 'firstDay', message: 'must be a date, such as 2027-01-31' }
+  const read = readRateCell(line)
+  if (isRefusal(read)) return { path: 'rate', message: describeDoubt(read, text('rate')) ?? percentExpected }
+  const { percent } = read
   const name = text('name')
   const exemption = { reason: text('exemption') || 'other', note: text('note') } as Exemption
   const rate: TaxRate = {
     country: text('country'),
     region: place('region'),
-    postalPrefix: dropZeroDecimals(parseCode(place('postalPrefix')) ?? text('postalPrefix')),
+    postalPrefix: readCode(place('postalPrefix')) ?? text('postalPrefix'),
     city: place('city'),
-    taxClass: text('taxClass'),
+    taxClass: readTaxClass(text('taxClass'), readers.taxClasses),
     rate: percent,
     shipping: readShipping(text('shipping'), line),
     ...(name !== '' && { parts: isWooCommerce ? [{ name, rate: percent }] : parseParts(name, percent) }),
     ...(text('exemption') + text('note') !== '' && { exemption }),
     deductsHomeTax: parseBoolean(text('deductsHomeTax')) === true,
-    firstDay: date?.day ?? text('firstDay'),
+    firstDay: date === null ? '' : toLocalDay(date, readers.timeZone),
   }
-  // Scripts and formulas write 19% as 0.19. No country's standard rate is below 1%, unlike that of a
-  // district.
-  const isStandard =
-    ![rate.region, rate.postalPrefix, rate.city, rate.taxClass].some(Boolean) && priority === 1
-  if (isStandard && /^0\.\d{1,4}$/.test(percent) && !text('rate').includes('%')) {
-    const values = { small: percent, large: String(Math.round(Number(percent) * 10_000) / 100) }
-    return {
-      path: 'rate',
-      message: withValues('can mean {small}% or {large}%; write it with a percent sign', values),
-    }
-  }
+  const doubt = checkFraction(line, rate, priority, hasPercentages)
+  if (doubt !== null) return { path: 'rate', message: doubt }
   const isCompound = parseBoolean(text('compound')) === true
   return { line: row.line, rate, ...(isWooCommerce && { priority, isCompound }) }
 }

@@ -6,12 +6,13 @@
 import { setImmediate } from 'node:timers/promises'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import { translateMessage } from '#http/core/ui/i18n/errors.ts'
+import { isRefusal } from '#http/core/values/numbers.ts'
 import { checkTaxPlace, withRegionCode } from '#http/shop/addresses/tax-places.ts'
 import { taxRateSchema, toTaxRateKey, type TaxRate } from '#node/shop/quotes/tax-rate.ts'
 import { checkTaxRate, normalizeTaxRate } from '#node/shop/quotes/validation.ts'
 import { invalidField, toFieldErrors, type FieldError } from '#util/field-errors.ts'
 import type { Line } from './columns.ts'
-import { columnTitles, readRate, type Readers } from './lines.ts'
+import { columnTitles, readRate, readRateCell, type Readers } from './lines.ts'
 import { expandPlaces, PriorityIndex, rowsPerPlaceMax, type Row } from './woocommerce.ts'
 
 /** The most rates in a table. The United States have about 41,000 ZIP codes. */
@@ -45,11 +46,26 @@ function describeError(line: number, { path, message }: FieldError): string {
   return t('Line {line}, {column}: {message}', { line, column, message: translateMessage(message) })
 }
 
+/** Shows the table's dates to their reader. Returns whether a rate of 1 or more lacks a percent sign. */
+async function observe(lines: readonly Line[], { dates }: Readers): Promise<boolean> {
+  let hasPercentages = false
+  await forEachInTurns(lines, (line) => {
+    dates.observe(line.row, [line.columns?.firstDay])
+    const read = readRateCell(line)
+    hasPercentages ||= !isRefusal(read) && !read.hasPercentSign && Number(read.percent) >= 1
+  })
+  return hasPercentages
+}
+
 /** Yields the unvalidated rows of each line, or an error message for a line that can't be read. */
-function* readRows(lines: readonly Line[], readers: Readers): Generator<Row | string> {
+function* readRows(
+  lines: readonly Line[],
+  readers: Readers,
+  hasPercentages: boolean,
+): Generator<Row | string> {
   for (const one of lines) {
     const { line } = one.row
-    const row = one.columns === null ? null : readRate(one, readers)
+    const row = one.columns === null ? null : readRate(one, readers, hasPercentages)
     if (row === null)
       yield t(
         'Line {line} must have one cell for each title, or else the columns of Souk or of WooCommerce',
@@ -109,8 +125,8 @@ export async function readRates(lines: readonly Line[], readers: Readers, field:
       report([t('Line {line} overlaps another rate for the same place and tax class', { line })])
     rates.set(key, rate)
   }
-  await forEachInTurns(lines, ({ row, columns }) => readers.dates.observe(row, [columns?.firstDay]))
-  await forEachInTurns(readRows(lines, readers), (read) => {
+  const hasPercentages = await observe(lines, readers)
+  await forEachInTurns(readRows(lines, readers, hasPercentages), (read) => {
     requireFewRows(++count, field)
     if (typeof read === 'string') return void report([read])
     const row = { ...read, rate: withRegionCode(normalizeTaxRate(read.rate)) }

@@ -64,7 +64,10 @@ function formHtml(visit: AdminVisit, rows: readonly StockRow[], key: string): Ht
   const canWrite = hasPermission(visit.staff, 'stock:write')
   const actions = actionBar(
     submitButton(t('Save')),
-    smallText(t('Quantities exclude units that are already ordered.'), 'muted'),
+    smallText(
+      t('Quantities exclude units that are already ordered. Enter +5 or -2 to add or take off units.'),
+      'muted',
+    ),
   )
   return html`<form method="post" action="${formatHref(visit)}" class="stock-form" autocomplete="off">
     ${hidden({ key })} ${stockTable(rows, { canWrite })} ${canWrite && actions}

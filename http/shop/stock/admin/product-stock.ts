@@ -63,7 +63,7 @@ async function productStock(visit: AdminVisit, product: Product, typed: readonly
   const restText = t('of these and {count, plural, one {# more variant} other {# more variants}}', {
     count: rest,
   })
-  const note = html`${smallText(t('Quantities exclude units that are already ordered.'), 'muted')}
+  const note = html`${smallText(t('Quantities exclude units that are already ordered. Enter +5 or -2 to add or take off units.'), 'muted')}
   ${textLink(stockHref(handle), t('Manage stock'))} ${rest > 0 && smallText(restText)}`
   return anchoredSection('stock', t('Stock'), levels, paragraph(note))
 }
@@ -80,11 +80,15 @@ export const stockSection = productSections.fill({
       if (changes.length === 0) return null
       try {
         await visit.shop.node.stock.update(changes, computeCommandId('stock-form', [form['key'], changes]))
+        // If the form is shown again, it has the new stock. Otherwise saving it would apply a `+5` twice.
+        shownRows = []
         return null
       } catch (error) {
         rethrowUnexpected(error)
         const isConflict = error.code === 'precondition-failed'
         if (isConflict) shownRows = withConflicts(rows, readConflicts(error))
+        if (error.code === 'outcome-unknown' && changes.some(({ delta }) => delta !== undefined))
+          shownRows = []
         const reason = isConflict ? t('Orders also change stock.') : describeError(error)
         return { error, message: `${t('The product was saved, but not its stock.')} ${reason}` }
       }

@@ -8,10 +8,9 @@ import type { AppContext } from '#http/core/context.ts'
 import { badge, hidden, smallText } from '#http/core/ui/components.ts'
 import { inputTag, type FormValues, fieldError } from '#http/core/ui/forms/fields.ts'
 import { readTrimmed } from '#http/core/ui/forms/form-input.ts'
-import { readDecimal } from '#http/core/ui/forms/numbers.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
-import { parseStockQuantity } from '#http/shop/catalog/admin/editor/patch.ts'
+import { readStockQuantity } from '#http/shop/catalog/admin/editor/patch.ts'
 import { formatProductStatus } from '#http/shop/catalog/admin/status.ts'
 import { productLink } from '#http/shop/catalog/paths.ts'
 import {
@@ -85,6 +84,34 @@ function isEdited(
   return !isTracked || quantity !== String(seen.quantity) || allowsOversell !== seen.allowsOversell
 }
 
+/**
+ * Returns what a row's quantity asks for, or an error message. A newly typed sign adds or takes off units, so
+ * `-2` turns 17 into 15. A leading `=` sets the quantity, also a negative one.
+ */
+function readQuantityChange(
+  { quantity: text, item }: StockRow,
+  locale: string,
+): Partial<StockChange> | string {
+  const seen = item.level?.quantity ?? null
+  // If staff left the quantity unchanged, don't send it, and only require that the variant is still tracked.
+  // Orders placed in the meantime then cause no conflict.
+  const unchanged = { mustBeTracked: true }
+  if (seen !== null && text === String(seen)) return unchanged
+  const read = readStockQuantity(text.replace(/^=/, ''), locale)
+  if (typeof read === 'string') return read
+  const { quantity, sign } = read
+  if (seen === null || sign === '' || text.startsWith('='))
+    return quantity === seen ? unchanged : { quantity, expectedQuantity: seen }
+  // The field of an oversold variant already had a minus, so staff may have edited only its digits.
+  if (seen < 0 && sign === '-')
+    return t('Enter ={quantity} to set the stock to that number, or ={sum} to take off {count}.', {
+      quantity: String(quantity),
+      sum: String(seen + quantity),
+      count: String(-quantity),
+    })
+  return { delta: quantity, mustBeTracked: true }
+}
+
 /** Returns the change that a row asks for, null if it was not edited, or an error message. */
 function toChange(row: StockRow, locale: string): StockChange | string | null {
   const { isTracked, allowsOversell } = row
@@ -94,15 +121,11 @@ function toChange(row: StockRow, locale: string): StockChange | string | null {
     return seen === null
       ? t('Enter a quantity. A variant that is not tracked always sells.')
       : { variant, isTracked }
-  const quantity = parseStockQuantity(readDecimal(row.quantity, locale))
-  if (typeof quantity === 'string') return quantity
+  const change = readQuantityChange(row, locale)
+  if (typeof change === 'string') return change
   return {
     variant,
-    // If staff left the quantity unchanged, don't send it, and only require that the variant is still
-    // tracked. Orders placed in the meantime then cause no conflict.
-    ...(quantity === seen?.quantity
-      ? { mustBeTracked: true }
-      : { quantity, expectedQuantity: seen?.quantity ?? null }),
+    ...change,
     ...(allowsOversell !== seen?.allowsOversell && { allowsOversell }),
   }
 }

@@ -2,11 +2,13 @@ import { zipSync } from 'fflate'
 import { describe, expect, test, vi } from 'vitest'
 import { parseBoolean } from '#http/core/csv/cells.ts'
 import type { TableChoice } from '#http/core/csv/choices.ts'
-import { DateReader, toInstant } from '#http/core/csv/dates.ts'
-import { NumberReader, toNumber } from '#http/core/csv/numbers.ts'
+import { DateReader } from '#http/core/csv/dates.ts'
+import { describeDoubt, NumberReader } from '#http/core/csv/numbers.ts'
 import { listNotices, listOfferedSheets, openTable } from '#http/core/csv/open.ts'
 import { readAllRows } from '#http/core/csv/small-table.ts'
 import { missingResult, Row } from '#http/core/csv/table.ts'
+import { toInstant } from '#http/core/values/dates.ts'
+import { isRefusal, readNumber, toNumber } from '#http/core/values/numbers.ts'
 import { createWorkbook, dateCell } from '#test/fixtures/workbook.ts'
 import { formatMessage } from '#util/message.ts'
 
@@ -62,8 +64,12 @@ describe('a workbook', () => {
       '01067|19%|1.30 €|4006381333931|0.3|2028-04-05|2028-04-05T08:30:00|TRUE',
     )
     expect(rows[1]!.text(1)).toBe('')
-    expect(numbers.read(rows[0]!, 1)).toMatchObject({ whole: '19', unit: '%' })
-    expect(numbers.read(rows[0]!, 2)).toMatchObject({ whole: '1', fraction: '299', unit: '' })
+    expect(readNumber(numbers.toWritten(rows[0]!, 1))).toMatchObject({ whole: '19', unit: '%' })
+    expect(readNumber(numbers.toWritten(rows[0]!, 2))).toMatchObject({
+      whole: '1',
+      fraction: '299',
+      unit: '€',
+    })
   })
 
   test('with several sheets is refused until one is chosen, but empty and hidden sheets don’t count', async () => {
@@ -137,20 +143,23 @@ test.each<[string[], unknown[], TableChoice?]>([
 ])('the numbers %j are read as %j', (cells, expected, choice) => {
   const [numbers, row] = [new NumberReader(choice), new Row(1, cells)]
   numbers.observe(row, [...cells.keys()])
-  const found = cells.map((_, column) => numbers.read(row, column))
-  expect(
-    found.map((one) => one && ('ambiguity' in one ? formatMessage(one.ambiguity) : toNumber(one))),
-  ).toEqual(expected)
+  const found = cells.map((cell, column) => {
+    const number = readNumber(numbers.toWritten(row, column))
+    if (!isRefusal(number)) return toNumber(number)
+    const doubt = describeDoubt(number, cell)
+    return doubt && formatMessage(doubt)
+  })
+  expect(found).toEqual(expected)
 })
 
 test('a number follows its own column before the others', () => {
   const rows = [new Row(2, ['9,50', '12.000']), new Row(3, ['1.200', '0.000'])]
   const numbers = new NumberReader()
   for (const row of rows) numbers.observe(row, [0, 1])
-  expect([numbers.read(rows[0]!, 1), numbers.read(rows[1]!, 0)]).toMatchObject([
-    { whole: '12' },
-    { whole: '1200' },
-  ])
+  expect([
+    readNumber(numbers.toWritten(rows[0]!, 1)),
+    readNumber(numbers.toWritten(rows[1]!, 0)),
+  ]).toMatchObject([{ whole: '12' }, { whole: '1200' }])
 })
 
 describe('dates', () => {

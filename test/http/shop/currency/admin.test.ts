@@ -23,6 +23,17 @@ describe('the form', () => {
     expect(app.node.currency.listFurther()).toEqual([])
   })
 
+  test('asks about a rate with two readings, and refuses a step of 0 or in another currency', async () => {
+    const { app } = await startShop()
+    const admin = await AdminClient.at(app)
+    const add = async (fields: object) => (await admin.post(`${path}/new`, { ...typed, ...fields })).text
+    expect(await add({ code: 'IDR', rate: '17,500' })).toContain('can mean 17.5 or 17500')
+    expect(await add({ bookRate: '4.25%' })).toContain('Enter a number above 0')
+    expect(await add({ step: '0' })).toContain('Enter an amount above 0')
+    expect(await add({ step: '$1' })).toContain('Enter the amount in PLN')
+    expect(app.node.currency.listFurther()).toEqual([])
+  })
+
   test('adds a currency, and keeps it if it is saved untouched', async () => {
     const { app } = await startShop()
     const admin = await AdminClient.at(app)

@@ -226,6 +226,7 @@ describe('staff', () => {
     [{ type: 'multi-buy', buy: '3', pay: '2' }, '3 for the price of 2.'],
     [{ type: 'percent', percent: '10', quantityMin: '5' }, '10% off, when they buy at least 5.'],
     [{ type: 'gift', variant: 'LAMP', subtotalMin: '100' }, 'a gift: Brass Lamp, on orders from $100.00.'],
+    [{ type: 'gift', variant: 'lamp', subtotalMin: '100' }, 'a gift: Brass Lamp, on orders from $100.00.'],
     [{ type: 'free-shipping', lastDay: '2999-01-31' }, 'free shipping, through Jan 31, 2999.'],
   ] as const)('read what a promotion does before and after they save it: %o', async ([fields, sentence]) => {
     const { app } = await stockedShop()

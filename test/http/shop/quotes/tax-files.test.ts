@@ -38,6 +38,48 @@ async function openShop() {
   }
 }
 
+describe('the cells of a tax table', () => {
+  test.each(['Standard rate', 'standard-rate', 'Regelsteuersatz'])(
+    'name the standard class as %s',
+    async (name) => {
+      const { load, settings } = await openShop()
+      await load('Country,Tax class,Rate', `AT,${name},20`)
+      expect(settings().taxRates).toMatchObject([{ country: 'AT', taxClass: null, rate: '20' }])
+    },
+  )
+
+  test('give a first day in the shop’s time zone', async () => {
+    const { load, listRates } = await openShop()
+    await load('Country,Rate,First day', 'FI,26,2099-01-01T00:00:00+02:00')
+    expect(listRates()).toEqual(['FI 26 2098-12-31'])
+  })
+
+  test.each([
+    ['Country,State,Rate\nUS,CA,0.0725\nUS,NY,0.04', 'can mean 0.0725% or 7.25%'],
+    ['Country,State,Rate\nDE,,19\nUS,CA,0.0725', 'percent sign'],
+    ['Country,Tax class,Rate\nDE,,19\nDE,Books,0.07', 'percent sign'],
+    ['Country,State,ZIP,Rate\nUS,CO,80202,0.0881', 'percent sign'],
+    ['Country,Rate ‰\nDE,19', 'title says'],
+    ['Country,Rate (€)\nDE,19', 'title says'],
+    ['Country,Rate\nDE,+2', 'must be a percentage'],
+    ['Country,Rate,First day\nDE,19,0027-03-05', 'must be a date'],
+  ])('are refused in %j', async (file, reason) => {
+    const { load, listRates } = await openShop()
+    expect(JSON.stringify(await load(file))).toContain(reason)
+    expect(listRates()).toEqual([])
+  })
+
+  test.each([
+    'Country,State,Rate\nUS,CO,0.25%',
+    'Country,State,ZIP,Rate %\nUS,CO,80202,0.25',
+    'Country,State,ZIP,Rate\nUS,CO,80202,0.25\nUS,CO,80203,4',
+  ])('may have a low rate that is clearly a percentage, as in %j', async (file) => {
+    const { load, listRates } = await openShop()
+    await load(file)
+    expect(listRates()).toContain('US CO 0.25')
+  })
+})
+
 describe('the columns of a tax table', () => {
   test('are found by their titles, in a file and in the editor', async () => {
     const { load, fill, settings } = await openShop()

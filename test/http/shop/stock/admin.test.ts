@@ -30,6 +30,32 @@ test('the stock form saves only edited rows, and never overwrites a sale that wa
   expect(await listQuantities(app)).toEqual([20, null, 3, 4])
 })
 
+test('a newly typed sign adds or takes off units, once, and keeps a sale that was made meanwhile', async () => {
+  const { app } = await stockedShop()
+  const clerk = await AdminClient.at(app)
+  const start = { 'quantity.0': '17', 'quantity.1': '17', 'quantity.2': '+3' }
+  await clerk.post(path, { ...readFields(await clerk.get(path)), ...start })
+  const edited = { ...readFields(await clerk.get(path)), 'quantity.0': '+5', 'quantity.1': '−2' }
+  await placeGuestOrder(app, 'Ada')
+  for (let count = 0; count < 2; count += 1) expect((await clerk.post(path, edited)).status).toBe(303)
+  expect(await listQuantities(app)).toEqual([20, 15, 3, null])
+})
+
+test('the minus of an oversold variant is no change, and the form asks what an edit of its digits means', async () => {
+  const { app } = await stockedShop()
+  const clerk = await AdminClient.at(app)
+  const save = async (edit: object) => clerk.post(path, { ...readFields(await clerk.get(path)), ...edit })
+  await save({ 'quantity.0': '4' })
+  await save({ 'quantity.0': '=-2' })
+  await save({ 'oversell.0': 'on' })
+  expect((await save({ 'quantity.0': '-3' })).text).toContain(
+    'Enter =-3 to set the stock to that number, or =-5',
+  )
+  expect((await listQuantities(app))[0]).toBe(-2)
+  await save({ 'quantity.0': '+5' })
+  expect((await listQuantities(app))[0]).toBe(3)
+})
+
 test('an invalid quantity saves nothing, and keeps what was typed', async () => {
   const { app } = await stockedShop()
   const clerk = await AdminClient.at(app)

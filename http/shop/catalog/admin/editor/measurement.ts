@@ -2,8 +2,10 @@
 
 import type { z } from 'zod'
 import { toSentence } from '#http/core/ui/admin-components.ts'
-import { formatDecimal, readDecimal } from '#http/core/ui/forms/numbers.ts'
+import { describeRefusal, formatDecimal, toWritten } from '#http/core/ui/forms/numbers.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
+import { readMeasure } from '#http/core/values/measures.ts'
+import { isRefusal } from '#http/core/values/numbers.ts'
 import { formatUnit, parseUnit } from '#http/shop/catalog/unit-price.ts'
 import {
   measurementSchema,
@@ -18,8 +20,6 @@ import { getIssueMessage } from '#util/message.ts'
 type Inputs = { readonly quantity: string; readonly reference: string }
 type InputError = { readonly input: keyof Inputs; readonly message: string }
 
-/** Longer input is not parsed. */
-const inputLengthMax = 40
 const unitList = unitNames.map(formatUnit).join(', ')
 
 /** The error messages of `measurementSchema`, as full sentences marked for translation. */
@@ -52,26 +52,27 @@ export function formatMeasurement(measurement: Measurement | null, locale: strin
   }
 }
 
-/** Parses a number and a unit. `implied` is the number if there is only a unit. */
-function readMeasure(typed: string, locale: string, implied = ''): Measure | null {
-  const at = typed.length > inputLengthMax ? -1 : typed.search(/\p{L}/u)
-  if (at === -1) return null
-  const number = readDecimal(typed.slice(0, at), locale) || implied
-  const unit = parseUnit(typed.slice(at))
-  return unit !== undefined && /^\d+(\.\d+)?$/.test(number) ? { value: Number(number), unit } : null
+/** Parses a number and a unit, or returns an error message with an `example`. */
+function readInput(text: string, locale: string, example: string): Measure | string {
+  const expected = t('Enter a number and a unit, such as {example}. Units: {units}.', {
+    example,
+    units: unitList,
+  })
+  const measure = readMeasure(toWritten(text, locale))
+  if (isRefusal(measure)) return describeRefusal(measure, text, locale, expected)
+  const unit = parseUnit(measure.unit)
+  return unit === undefined ? expected : { value: measure.value, unit }
 }
 
 /** Parses the inputs. Without a quantity, the variant has no measurement. */
 export function readMeasurement(inputs: Inputs, locale: string): Measurement | InputError | null {
   if (inputs.quantity === '') return null
-  const unreadable = (input: keyof Inputs, example: string): InputError => ({
-    input,
-    message: t('Enter a number and a unit, such as {example}. Units: {units}.', { example, units: unitList }),
-  })
-  const quantity = readMeasure(inputs.quantity, locale)
-  if (quantity === null) return unreadable('quantity', '250 g')
-  const reference = inputs.reference === '' ? undefined : readMeasure(inputs.reference, locale, '1')
-  if (reference === null) return unreadable('reference', '1 kg')
+  const quantity = readInput(inputs.quantity, locale, '250 g')
+  if (typeof quantity === 'string') return { input: 'quantity', message: quantity }
+  // A reference that is only a unit means one of that unit.
+  const referenceText = parseUnit(inputs.reference) ? `1 ${inputs.reference}` : inputs.reference
+  const reference = referenceText === '' ? undefined : readInput(referenceText, locale, '1 kg')
+  if (typeof reference === 'string') return { input: 'reference', message: reference }
   const parsed = measurementSchema.safeParse(toMeasurement(quantity, reference))
   if (parsed.success) return parsed.data
   const issue = parsed.error.issues[0]!

@@ -6,17 +6,22 @@
 import { randomUUID } from 'node:crypto'
 import type { z } from 'zod'
 import type { AppContext } from '#http/core/context.ts'
+import { toSentence } from '#http/core/ui/admin-components.ts'
 import { type Errors, hasErrors } from '#http/core/ui/forms/fields.ts'
 import {
-  formatAmount,
+  describeRefusal,
   getAmountFormat,
-  readAmount,
-  readDecimal,
+  readTypedAmount,
+  toWritten,
   type AmountFormat,
 } from '#http/core/ui/forms/numbers.ts'
 import { getAdminLanguage, t } from '#http/core/ui/i18n/admin.ts'
-import { translateMessage } from '#http/core/ui/i18n/errors.ts'
 import { markdownToHtml, tooComplex } from '#http/core/ui/markdown.ts'
+import { readCustomsCode } from '#http/core/values/codes.ts'
+import { readDay } from '#http/core/values/dates.ts'
+import { readWeight } from '#http/core/values/measures.ts'
+import { isRefusal } from '#http/core/values/numbers.ts'
+import { readQuantity, type Quantity } from '#http/core/values/quantities.ts'
 import { describeAttributeError } from '#http/shop/catalog/admin/attribute-inputs.ts'
 import { readSaleEnd, readSaleStart } from '#http/shop/catalog/admin/sale-end.ts'
 import { productPatchBody } from '#http/shop/catalog/schemas.ts'
@@ -35,7 +40,6 @@ import type { Handle, VariantId } from '#util/ids.ts'
 import { isSameJson } from '#util/json.ts'
 import { getIssueMessage } from '#util/message.ts'
 import type { Metadata } from '#util/metadata.ts'
-import { priceAmountMax } from '#util/money.ts'
 import {
   blankVariant,
   hasScheduledSale,
@@ -71,20 +75,11 @@ export type PatchResult =
   | { readonly fields: ProductPatch; readonly stock: (ImportedStock | null)[] }
   | { readonly errors: Errors }
 
-/** Parses a typed price to minor units. Returns an error message with an example if it is invalid. */
-export function readPrice(typed: string, { locale, digits }: AmountFormat): number | string {
-  const amount = readAmount(typed, locale, digits)
-  if (typeof amount === 'number') return amount
-  const example = formatAmount(12_999, locale, digits)
-  return `${amount}. ${t('Use a format such as {example}.', { example })}`
-}
-
 function describeIssue(name: string, issue: z.core.$ZodIssue): string {
   if (issue.code === 'too_big') return describeExcess(issue.maximum.toLocaleString(getAdminLanguage()))
   if (name === 'title') return t('Enter a title.')
-  if (name === 'weightGrams') return t('Enter a whole number of grams, such as 250.')
   if (name === 'status') return t('Select a status.')
-  return t('Invalid value: {reason}.', { reason: translateMessage(getIssueMessage(issue)) })
+  return toSentence(getIssueMessage(issue))
 }
 
 /**
@@ -124,26 +119,42 @@ function reject({ errors, index }: VariantConversion, name: string, message: str
   return {}
 }
 
+/** Returns the value of a variant's input that is not empty, or an error message. */
+function readPlainInput(name: (typeof plainInputs)[number], text: string, locale: string) {
+  if (name === 'weightGrams') {
+    const grams = readWeight(toWritten(text, locale))
+    const expected = t('Enter a whole number of grams, or a weight with its unit, such as 2 kg.')
+    return isRefusal(grams) ? describeRefusal(grams, text, locale, expected) : { value: grams }
+  }
+  if (name === 'releaseDate') {
+    const day = readDay(text)
+    return day === null ? t('Enter a date, such as 2027-01-31.') : { value: day }
+  }
+  const code = name === 'customsCode' ? readCustomsCode(text, true) : text
+  return { value: isRefusal(code) ? text : code }
+}
+
 /** Returns the fields of a variant that differ from the stored ones, or all of them for a new variant. */
 function convertVariantFields(row: VariantConversion): VariantPatch {
   const { currency, variant, before } = row
-  const { code, locale, digits } = currency
+  const { code, locale } = currency
   const patch: { [name: string]: unknown } = {}
   const isEdited = (name: keyof VariantDraft): boolean => variant[name] !== before?.[name]
   for (const name of (['price', 'compareAtPrice', 'cost'] as const).filter(isEdited)) {
-    const amount = variant[name] === '' ? null : readPrice(variant[name], currency)
+    const amount = variant[name] === '' ? null : readTypedAmount(variant[name], currency)
     if (amount === null && name === 'price') reject(row, name, t('Enter a price.'))
     else if (amount === null) patch[name] = null
     else if (typeof amount === 'string') reject(row, name, amount)
-    else if (amount <= priceAmountMax) patch[name] = { amount, currency: code }
-    else reject(row, name, describeExcess(formatAmount(priceAmountMax, locale, digits)))
+    else patch[name] = { amount, currency: code }
   }
   for (const name of plainInputs.filter(isEdited)) {
-    const text = name === 'weightGrams' ? readDecimal(variant[name], locale) : variant[name]
-    const value = name === 'weightGrams' && /^\d{1,15}$/.test(text) ? Number(text) : text || null
-    const { data, error } = variantPatchSchema.shape[name].safeParse(value)
-    if (error) reject(row, name, describeIssue(name, error.issues[0]!))
-    else patch[name] = data
+    const read = variant[name] === '' ? { value: null } : readPlainInput(name, variant[name], locale)
+    if (typeof read === 'string') reject(row, name, read)
+    else {
+      const { data, error } = variantPatchSchema.shape[name].safeParse(read.value)
+      if (error) reject(row, name, describeIssue(name, error.issues[0]!))
+      else patch[name] = data
+    }
   }
   for (const name of (['taxable', 'requiresShipping'] as const).filter(isEdited))
     patch[name] = variant[name] !== ''
@@ -185,7 +196,7 @@ function convertScheduledSale(row: VariantConversion, patch: VariantPatch): Vari
   if (names.every(isSame)) return patch.price && sale ? { scheduledSale: sale } : {}
   if (!hasScheduledSale(variant)) return { scheduledSale: null }
   const amount =
-    variant.scheduledPrice === '' ? t('Enter a price.') : readPrice(variant.scheduledPrice, currency)
+    variant.scheduledPrice === '' ? t('Enter a price.') : readTypedAmount(variant.scheduledPrice, currency)
   if (typeof amount === 'string') return reject(row, 'scheduledPrice', amount)
   const { price, compareAtPrice } = { ...base, ...patch }
   if (amount >= Math.max(price?.amount ?? 0, compareAtPrice?.amount ?? 0))
@@ -233,19 +244,20 @@ function convertVariant(row: VariantConversion): VariantPatch {
   return { ...patch, options, title }
 }
 
-/** Parses decimal text as a quantity in stock, which may be negative. Returns an error message if it is invalid. */
-export function parseStockQuantity(text: string): number | string {
-  const isValid = /^-?\d+(?:\.0*)?$/.test(text) && Math.abs(Number(text)) <= stockQuantityMax
-  return isValid ? Number(text) : t('Enter a whole number, such as 12.')
+/** Reads a typed quantity of stock, which may have a sign. Returns an error message if it is invalid. */
+export function readStockQuantity(text: string, locale: string): Quantity | string {
+  const read = readQuantity(toWritten(text, locale))
+  if (isRefusal(read)) return describeRefusal(read, text, locale, t('Enter a whole number, such as 12.'))
+  const isInRange = Math.abs(read.quantity) <= stockQuantityMax
+  return isInRange ? read : describeExcess(stockQuantityMax.toLocaleString(getAdminLanguage()))
 }
 
 /** Returns the stock that staff entered for a new variant, or null if they entered none. */
 function convertStock(row: VariantConversion): ImportedStock | null {
-  const text = readDecimal(row.variant.stock, row.currency.locale)
-  if (text === '') return null
-  const quantity = parseStockQuantity(text)
-  if (typeof quantity === 'number') return { quantity }
-  reject(row, 'stock', quantity)
+  if (row.variant.stock.trim() === '') return null
+  const read = readStockQuantity(row.variant.stock, row.currency.locale)
+  if (typeof read !== 'string') return { quantity: read.quantity }
+  reject(row, 'stock', read)
   return null
 }
 

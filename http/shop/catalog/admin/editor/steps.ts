@@ -5,7 +5,7 @@
 
 import type { Errors, FormValues } from '#http/core/ui/forms/fields.ts'
 import { readTrimmed } from '#http/core/ui/forms/form-input.ts'
-import type { AmountFormat } from '#http/core/ui/forms/numbers.ts'
+import { readTypedAmount, type AmountFormat } from '#http/core/ui/forms/numbers.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import { parseTaxClassChoice } from '#http/shop/catalog/admin/tax-classes.ts'
 import { variantsMax } from '#node/shop/catalog/variant.ts'
@@ -19,7 +19,6 @@ import {
   moveOptionUp,
 } from './option-edits.ts'
 import { findMatchingRows, showVariant } from './paging.ts'
-import { readPrice } from './patch.ts'
 import { filterLengthMax, keepImage, readImageChoice } from './submission.ts'
 
 /** A draft after the requested edits. */
@@ -84,7 +83,7 @@ function describeCounts(added: number, removed: number, changed: number): string
 export function applySteps(submitted: Draft, form: FormValues, currency: AmountFormat): StepResult {
   const { step = '' } = form
   const price = readTrimmed(form, 'all.price')
-  const amount = price === '' ? 0 : readPrice(price, currency)
+  const amount = price === '' ? 0 : readTypedAmount(price, currency)
   const failed = (errors: Errors) => ({ draft: submitted, errors, summary: '', needsReview: true })
   if (typeof amount === 'string') return failed({ 'all.price': amount })
   const changed = editMatching(submitted, form, price)

@@ -10,7 +10,12 @@ import {
   type Field,
   fieldError,
 } from '#http/core/ui/forms/fields.ts'
-import { type AmountFormat, formatMoney, getAmountFormat } from '#http/core/ui/forms/numbers.ts'
+import {
+  type AmountFormat,
+  formatMoney,
+  getAmountFormat,
+  readTypedAmount,
+} from '#http/core/ui/forms/numbers.ts'
 import { getAdminLanguage, t } from '#http/core/ui/i18n/admin.ts'
 import { productImage } from '#http/core/ui/image.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
@@ -33,7 +38,6 @@ import { stepButton, draftField, metadataField, stepButtons, type Section } from
 import { readMeasurement } from './measurement.ts'
 import { findMissingCombinations } from './option-edits.ts'
 import { pageLength, type Row } from './paging.ts'
-import { readPrice } from './patch.ts'
 import { filterLengthMax, keepImage } from './submission.ts'
 
 /** With more variants than this, the form offers a filter. */
@@ -109,8 +113,8 @@ function explainPriorPrice({ shop, source }: List, { id, price, compareAtPrice }
 }
 
 function getCompareAtHint(variant: VariantDraft, list: List): string {
-  const now = readPrice(variant.price, list.currency)
-  const former = readPrice(variant.compareAtPrice, list.currency)
+  const now = readTypedAmount(variant.price, list.currency)
+  const former = readTypedAmount(variant.compareAtPrice, list.currency)
   const isHidden = typeof now === 'number' && typeof former === 'number' && former <= now
   return isHidden ? t('Shown only if above the price.') : explainPriorPrice(list, variant)
 }
@@ -118,7 +122,7 @@ function getCompareAtHint(variant: VariantDraft, list: List): string {
 function getUnitPriceHint(variant: VariantDraft, { currency, shop }: List): string {
   const measurement = readMeasurement(variant, currency.locale)
   if (measurement === null || 'input' in measurement) return ''
-  const amount = readPrice(variant.price, currency)
+  const amount = readTypedAmount(variant.price, currency)
   if (typeof amount === 'string' || amount > priceAmountMax) return ''
   return formatUnitPrice(shop.i18n, { amount, currency: currency.code }, measurement)
 }

@@ -36,7 +36,7 @@ test.each(['en', 'de', 'de-CH', 'fr', 'en-IN', 'ar-EG'])(
         const types = new InputTypes({ locale, code: 'EUR', digits })
         const inputs = {
           price: types.money('Price').optional(),
-          grams: types.decimal('Weight', { digits: 3, min: 0, max: 1_000_000 }),
+          grams: types.weight('Weight', 1_000_000),
           count: types.integer('Count', 0, 1_000_000),
           rate: types.percent('Rate'),
           isOn: types.checkbox('On'),
@@ -57,7 +57,17 @@ test.each(['en', 'de', 'de-CH', 'fr', 'en-IN', 'ar-EG'])(
 )
 
 test.each([
-  ['4,999', input.money('Price'), 'Enter at most 2 decimal places.'],
+  ['0,999', input.money('Price'), 'Enter at most 2 decimal places.'],
+  ['4,999', input.money('Price'), '"4,999" can mean 4,999 or 4999. Leave out any thousands separator.'],
+  ['$5', input.money('Price'), 'Enter the amount in EUR, not in $.'],
+  ['+5', input.money('Price'), 'Enter the number itself, without a plus sign.'],
+  ['0', input.money('Step', { isPositive: true }), 'Enter an amount above 0.'],
+  ['20000000', input.money('Price'), 'Must be at most 10000000,00.'],
+  ['2 l', input.weight('Weight', 5_000), 'Enter a weight, such as 2 kg or 250 g.'],
+  ['5001 g', input.weight('Weight', 5_000), 'Must be at most 5 kg.'],
+  ['+2', input.integer('Days', 1, 9), 'Enter the number itself, without a plus sign.'],
+  ['2 weeks', input.integer('Days', 1, 9), 'Enter a number, without a unit or symbol.'],
+  ['0027-03-05', input.day('Day'), 'Enter a date, such as 2027-01-31.'],
   ['-1', input.money('Price'), 'Must not be negative.'],
   ['1,5', input.integer('Days', 1, 9), 'Enter a whole number.'],
   ['0', input.integer('Days', 1, 9), 'Must be at least 1.'],

@@ -2,12 +2,15 @@
 
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { formatAmount, readAmount, readDecimal, readPercent } from '#http/core/ui/forms/numbers.ts'
+import { formatAmount, readTypedAmount } from '#http/core/ui/forms/numbers.ts'
 import { formatPrice } from '#http/core/ui/i18n/price.ts'
 import { splitValues } from '#http/shop/catalog/admin/editor/option-edits.ts'
 import { brandSetting } from '#node/shop/theme/settings.ts'
 import { asAdmin, fetchFrom, stockedShop } from '#test/fixtures/shop.ts'
 import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
+
+const readAmount = (text: string, locale: string, digits: number) =>
+  readTypedAmount(text, { locale, digits, code: locale === 'en' ? 'USD' : 'EUR' })
 
 test.each([
   [
@@ -78,16 +81,6 @@ test('an amount in the shop’s locale is parsed exactly, and one in another loc
   )
 })
 
-test('decimal numbers are parsed by the locale, and a percentage never has a thousands separator', () => {
-  expect(['1.500', '1,500', '-2,5', 'x'].map((text) => readDecimal(text, 'de'))).toEqual([
-    '1500',
-    '1.500',
-    '-2.5',
-    'x',
-  ])
-  expect(['8.875', '8,875', '+7,5 %'].map(readPercent)).toEqual(['8.875', '8.875', '7.5'])
-})
-
 test.each([
   ['de', '0,5 l, 1,2 l', ['0,5 l', '1,2 l']],
   ['de', '0,5 l,1,25 l,0,375 l', ['0,5 l', '1,25 l', '0,375 l']],
@@ -113,7 +106,7 @@ test('the product form, bulk edit and price filter of a German shop use the deci
   const fields = readFormFields((await clerk.get(path)).text, 'product-edit')
   expect(fields['price.0']).toBe('129,99')
   const refused = await clerk.post(path, { ...fields, 'price.0': '1,000' })
-  expect(refused.text).toContain('is ambiguous. Use a format such as 129,99.')
+  expect(refused.text).toContain('can mean 1 or 1000.')
   const edits = { 'price.0': '49,90', 'compareAtPrice.0': '1.299,00', 'weightGrams.0': '1.500' }
   const review = await clerk.post(path, {
     ...fields,
@@ -128,6 +121,9 @@ test('the product form, bulk edit and price filter of a German shop use the deci
   const preview = async (action: string, value: string) =>
     (await clerk.post('/admin/bulk', { action, value, scope: 'ticked', 'pick.lamp': 'on' })).text
   expect(await preview('price-add', '-0,95')).toMatch(/48[.,]95/)
+  expect(await preview('price-set', '+5')).toContain('without a plus sign')
+  expect(await preview('price-add', '5 £')).toContain('not in £')
+  expect(await preview('sale-start', '+20')).toContain('Enter a discount in percent')
   expect(await preview('price-percent', '+10,5 %')).toMatch(/55[.,]14/)
   expect((await clerk.get('/admin/products?from=49,5')).text).toMatch(/name="from"[^>]*value="49,50"/)
 })

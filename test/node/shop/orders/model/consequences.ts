@@ -3,10 +3,9 @@
  * does not predict these decisions. It demands a reason for each of them in its own books.
  */
 
-import { sumBy } from 'es-toolkit/math'
 import type { HistoryEvent } from '#node/shop/orders/ledger/events.ts'
 import { getRevision } from '#node/shop/orders/ledger/history.ts'
-import { getCashLedger, isOpenStatus } from '#node/shop/orders/ledger/ledger.ts'
+import { getCashLedger, isOpenStatus, isSale } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { isPickup } from '#node/shop/orders/shipments/fulfillment.ts'
 import { bookShares } from './card-books.ts'
@@ -26,13 +25,9 @@ export function getDebt(order: OrderRecord, model: ModelOrder): number {
   return order.total - credited - model.held - offset
 }
 
-function getCreditTotal(event: HistoryEvent): number {
-  return 'credit' in event ? event.credit!.total : 0
-}
-
 function followEvent({ books }: Stage, model: ModelOrder, event: HistoryEvent): void {
-  if ('voids' in event && event.voids && model.credits.has(event.voids.index))
-    model.voidCredit(event.voids.index)
+  if ('voids' in event && event.voids && 'credit' in event.voids)
+    model.voidCredit(event.voids.index, event.voids.credit!.total)
   if (event.by !== 'system') return
   if (event.kind === 'refunded' && event.giftCards) {
     model.held -= event.amount
@@ -51,7 +46,7 @@ function followStatus(
   added: readonly HistoryEvent[],
 ) {
   const { status } = order
-  const { isOpen: wasOpen, isRefunded: wasRefunded } = model
+  const { isOpen: wasOpen, isSale: wasSale } = model
   const lines = [...model.lines]
   const hasToShip = lines.some(([name, { units, shipped }]) => units > shipped && !downloads.includes(name))
   const hasDownload = lines.some(([name]) => downloads.includes(name))
@@ -76,10 +71,10 @@ function followStatus(
     )
   }
   model.isOpen = isOpenStatus(status)
-  model.isRefunded = status === 'refunded'
+  model.isSale = isSale(status)
   // A refund of all that the order has cost also settles the units that it does not name.
   const refund = added.findLast(({ kind }) => kind === 'refunded' || kind === 'exchanged')
-  if (model.isRefunded && !wasRefunded && refund)
+  if (status === 'refunded' && wasSale && refund)
     for (const { name, units, settledBy } of model.listOpenRequests())
       while (name !== null && settledBy.length < units) settledBy.push(refund.index)
 }
@@ -107,9 +102,5 @@ export function follow(
   for (const event of added) followEvent(stage, model, event)
   followStatus(stage, order, model, added)
   if (order.lines[0]!.variant === 'card') followPurchase(stage, order, model)
-  // A write-off shrinks to the lowest debt since. An undone exchange returns its offset before its credit is voided.
-  const voided = sumBy(added, (event) => (event.kind === 'return-voided' ? getCreditTotal(event.voids) : 0))
-  model.writtenOff = model.isOpen
-    ? 0
-    : Math.min(model.writtenOff, Math.max(0, getDebt(order, model) - voided))
+  model.noteDebt(getRevision(order), getDebt(order, model))
 }

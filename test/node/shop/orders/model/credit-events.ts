@@ -2,6 +2,7 @@
 
 import type { Draft } from '#features/staff-orders/node/draft.ts'
 import { listEvents } from '#node/shop/orders/ledger/events.ts'
+import { listExchanges } from '#node/shop/orders/ledger/exchanges.ts'
 import { hasParcel } from '#node/shop/orders/shipments/fulfillment.ts'
 import { toLines } from '#test/fixtures/ledger-shop.ts'
 import { recordRefund } from './card-books.ts'
@@ -131,7 +132,15 @@ export const creditEvents = {
     next: () => planUndoing(scene.model.family.at(-1)!),
   })),
 
-  undoExchangeLater: ({ order, model }) => (order.exchangeFor ? planUndoing(model) : null),
+  undoExchangeLater({ stage, order, model }) {
+    if (order.exchangeFor === undefined) return null
+    // If an edit has added the returned variant again, it would get a second line, which the model has no place for.
+    const first = stage.seen.get(order.exchangeFor.order)!
+    const { lines } = listExchanges(first).find((one) => one.order === order.id)!.credit
+    return lines.every(({ line }) => findLine(first, first.lines[line]!.variant) === line)
+      ? planUndoing(model)
+      : null
+  },
 
   cancel: (scene) => ({
     command: transition(scene, { to: 'cancelled' }),

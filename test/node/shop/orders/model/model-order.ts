@@ -53,9 +53,9 @@ export class ModelOrder {
   /** Credits that name nothing. */
   goodwill = 0
   isCancelled = false
-  /** Whether the order has yet to ship, and whether a refund of everything has ended it. */
+  /** Whether the order has yet to ship, and whether it is neither canceled nor refunded. */
   isOpen = true
-  isRefunded = false
+  isSale = true
   isPickup = false
   /** Whether the order has a download that was not released when it was ordered. */
   isPreorder = false
@@ -69,7 +69,8 @@ export class ModelOrder {
   taken = 0
   /** What banks have taken back, less what has arrived since. */
   chargedBack = 0
-  writtenOff = 0
+  /** The debts since the first write-off. */
+  #debts: { revision: number; debt: number; added: number }[] = []
   /** The payments and refunds that can still be undone, and the disputes that can still be decided. */
   readonly transfers: Record<'manual' | 'stripe' | 'disputed' | 'lost' | 'refunds', Transfer[]> = {
     manual: [],
@@ -116,9 +117,15 @@ export class ModelOrder {
     return this.isCancelled ? 0 : this.#value - this.goodwill
   }
 
-  /** Whether the order is neither canceled nor refunded. */
-  get isSale(): boolean {
-    return !this.isCancelled && !this.isRefunded
+  /** What staff have written off. It shrinks to the lowest debt since. */
+  get writtenOff(): number {
+    return this.#debts.reduce((left, { debt, added }) => Math.min(left + added, Math.max(0, debt)), 0)
+  }
+
+  /** Notes the debt at a revision, and the part of it that staff have just written off. */
+  noteDebt(revision: number, debt: number, added = 0): void {
+    if (this.isOpen) this.#debts = []
+    else if (added > 0 || this.#debts.length > 0) this.#debts.push({ revision, debt, added })
   }
 
   /** Below 0, `amount` is money that has arrived. */
@@ -192,7 +199,9 @@ export class ModelOrder {
     return result
   }
 
-  voidCredit(entry: number): void {
+  /** @param total The credit's amount, as the product has rounded it. */
+  voidCredit(entry: number, total: number): void {
+    for (const one of this.#debts) if (one.revision > entry) one.debt += total
     const { goodwill, lines } = this.credits.get(entry)!
     this.credits.delete(entry)
     this.goodwill -= goodwill

@@ -1,8 +1,10 @@
 /** The events that move money: payments, refunds, chargebacks, disputes, and their voids. */
 
+import { getRevision } from '#node/shop/orders/ledger/history.ts'
 import { getExpectedLedger } from '#node/shop/orders/ledger/ledger.ts'
 import { listTransfers } from '#node/shop/orders/ledger/references.ts'
 import { bookShares, recordRefund } from './card-books.ts'
+import { getDebt } from './consequences.ts'
 import type { Transfer } from './model-order.ts'
 import { pull, transition, withOne, type Events, type Plan, type Scene } from './scene.ts'
 import { demand } from './violation.ts'
@@ -174,8 +176,9 @@ export const moneyEvents = {
     }),
 
   writeOff(scene) {
-    const { balance } = getExpectedLedger(scene.order)
-    const record = (): void => void (scene.model.writtenOff += Math.max(0, balance))
+    const { order, model } = scene
+    const debt = getDebt(order, model)
+    const record = (): void => model.noteDebt(getRevision(order), debt, debt - model.writtenOff)
     return { command: transition(scene, { to: 'written-off' }), record }
   },
 } satisfies Events

@@ -188,8 +188,10 @@ export function isShipmentUnchanged(change: OrderChange, order: OrderRecord): bo
   if (change.to !== 'shipped' || !isSale(order.status)) return false
   const corrected = find(findCorrected(change, order))
   // Treat "shipped" as a no-op for an order that completed without a parcel. An integration may report every
-  // paid order as shipped, and should get no error for it.
-  if (!corrected) return order.status === 'shipped' && !hasParcel(order) && !change.shipmentNumber
+  // paid order as shipped, and should get no error for it. But record a parcel that has left with credited goods.
+  const isOvershipped = change.hasLeft && countShippable(order, true).some(Boolean)
+  if (!corrected)
+    return order.status === 'shipped' && !hasParcel(order) && !change.shipmentNumber && !isOvershipped
   return !corrected.isCancelled && describeTracking(corrected) === describeTracking(change.shipment ?? {})
 }
 

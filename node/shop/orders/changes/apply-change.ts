@@ -282,12 +282,12 @@ export function applyTransition(tables: OrderRows, change: TransitionBody, posit
     planRestoring(tables, before, change, plan)
   if ('problem' in restoring) return reject(restoring, before)
   const { repriced, follows } = restoring
+  const voiding = follows && ({ order: follows.order.id, to: 'voided', by: change.by } as const)
+  const unstorable = follows && checkStorable(tables, follows.order, voiding!, follows.plan)
+  if (unstorable) return reject(unstorable, before)
   const current = reopened === null ? before : reopenToShip(tables, reopened, reopening, position)
   const stored = commitTransition(tables, current, change, plan, repriced, position)
-  if (follows !== undefined) {
-    const voiding = { order: follows.order.id, to: 'voided', by: change.by } as const
-    commitTransition(tables, follows.order, voiding, follows.plan, repriced, position)
-  }
+  if (follows) commitTransition(tables, follows.order, voiding!, follows.plan, repriced, position)
   // Update the offsets only after both transitions are stored. In between, the money freed by an undone
   // exchange would briefly count as payment for another exchange.
   settle(tables, stored, position)

@@ -81,12 +81,22 @@ function postAmount({ entry, money }: Decision): void {
   if (amount === 0) money.zeroPayments += sum === 'paid' ? sign : -sign
 }
 
-/** Returns what is left of an order's write-offs without the one at `index`. */
-function sumOtherWriteOffs(order: LedgerOrder, index: number): number {
-  return listEvents(order).reduce((left, event) => {
-    const added = event.kind === 'written-off' && !event.isVoided && event.index !== index ? event.amount : 0
-    return Math.min(left + added, listSteps(order)[event.index]!.writtenOff)
-  }, 0)
+/**
+ * Returns what is written off once the write-off or the credit at `index` is voided. A write-off has shrunk to
+ * the lowest debt since, but what a voided credit has covered of it comes back.
+ */
+function sumWriteOffs(order: LedgerOrder, index: number): number {
+  let left = 0
+  let voidedCredits = 0
+  for (const event of listEvents(order)) {
+    const isVoided = event.isVoided || event.index === index
+    if (event.kind === 'written-off' && !isVoided) left += event.amount
+    if ('credit' in event && isVoided) voidedCredits += event.credit!.total
+    if ('voids' in event && 'credit' in event.voids!) voidedCredits -= event.voids.credit!.total
+    const { status, balance, writtenOff } = listSteps(order)[event.index]!
+    left = isOpenStatus(status) ? 0 : Math.min(left, Math.max(0, balance + writtenOff + voidedCredits))
+  }
+  return left
 }
 
 function postCredits({ order, entry, total, money }: Decision): void {
@@ -96,7 +106,7 @@ function postCredits({ order, entry, total, money }: Decision): void {
   if ('credit' in entry) money.credited += entry.credit!.total
   if (kind === 'cancelled' || kind === 'expired' || kind === 'refused') money.credited = total
   if (kind === 'reopened') money.credited = sumCredits(order)
-  if (kind === 'write-off-voided') money.writtenOff = sumOtherWriteOffs(order, entry.voids)
+  if ('voids' in entry) money.writtenOff = sumWriteOffs(order, entry.voids!)
   if ('voids' in entry && entry.voids! >= findFirstCurrent(order) && !isCancelled(order))
     money.credited -= getCredit(listEvents(order)[entry.voids!]!)?.total ?? 0
 }

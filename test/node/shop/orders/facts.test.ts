@@ -4,9 +4,10 @@ import { describe, expect, test } from 'vitest'
 import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
 import { putInReview } from '#node/shop/orders/ledger/holds.ts'
 import { countUnshipped } from '#node/shop/orders/shipments/fulfillment.ts'
+import { shippingRate } from '#test/fixtures/checkout.ts'
 import { buyer, buyerContact } from '#test/fixtures/invoices.ts'
 import { LedgerShop } from '#test/fixtures/ledger-shop.ts'
-import { user } from '#test/fixtures/stores.ts'
+import { replace, user, variant } from '#test/fixtures/stores.ts'
 import { dayMs } from '#util/durations.ts'
 import type { OrderId } from '#util/ids.ts'
 
@@ -279,12 +280,48 @@ describe('writing off a debt', () => {
     expect(shop.balance(id)).toBe(10_490)
   })
 
+  test('voiding a credit gives the write-off back what that credit had covered', () => {
+    const { shop, id } = writeOff()
+    shop.change(id, { to: 'credited', amount: 3_000 }, { to: 'voided', entry: 5 })
+    expect(shop.balance(id)).toBe(0)
+  })
+
+  test('undoing an exchange leaves the debt written off', () => {
+    const { shop, id } = writeOff()
+    shop.change(shop.exchange(id, { mug: 1 }), { to: 'cancelled', voidsReturn: true })
+    expect(shop.balance(id)).toBe(0)
+  })
+
   test('a write-off that a late payment has replaced does not cover a later chargeback', () => {
     const { shop, id } = writeOff()
     shop.change(id, { to: 'voided', entry: 4 })
     shop.change(id, 'written-off', { to: 'paid', amount: 10_490 }, { to: 'charged-back', amount: 10_490 })
     expect(shop.balance(id)).toBe(10_490)
   })
+})
+
+test('a parcel with credited goods is recorded although the order’s download has completed the order', () => {
+  const shop = new LedgerShop()
+  shop.voter.change(replace('ebook', { variants: [{ ...variant('ebook'), requiresShipping: false }] }))
+  const id = shop.change(shop.create({ mug: 1, ebook: 1 }), 'paid', { to: 'refunded', lines: [unit(0)] })
+  expect(shop.get(id).status).toBe('shipped')
+  shop.change(id, { to: 'shipped', lines: [unit(0)], hasLeft: true })
+  expect(shop.get(id).holds).toEqual(['overshipped'])
+  expect(shop.stock('mug')).toBe(9)
+})
+
+test('undoing an exchange waits for the upgrade if the old shape can’t put its unit back on the counter', () => {
+  const counter = shippingRate('Counter', 0, { countries: ['DE'], pickup: { instructions: '' } })
+  const shop = new LedgerShop({ shippingRates: [counter] })
+  shop.voter.shop.setClusterLevel({ ...shop.voter.shop.clusterLevel()!, level: 4 })
+  const order = shop.change(shop.create({ S: 1, mug: 1 }), 'paid', 'shipped')
+  const exchange = shop.exchange(order, { M: 1 })
+  shop.run({ kind: 'order.collect', order })
+  const undo = () => shop.change(exchange, { to: 'cancelled', voidsReturn: true })
+  expect(undo).toThrow('once the upgrade is finalized')
+  shop.run({ kind: 'upgrade.finalize', level: 5 })
+  undo()
+  expect(shop.get(order).awaitsPickup).toBe(true)
 })
 
 test('an order that is canceled and reopened during the review after a restore keeps its original invoice', () => {

@@ -9,7 +9,7 @@ import {
 import { escapeText } from '#http/core/csv/cells.ts'
 import { slugify } from '#http/core/ui/format.ts'
 import { formatPrice } from '#http/core/ui/i18n/price.ts'
-import { mayLackZero } from '#http/core/values/codes.ts'
+import { mayLackZero, readBarcode } from '#http/core/values/codes.ts'
 import type { Audience } from '#node/shop/catalog/fields.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { singleVariantTitle, type Variant } from '#node/shop/catalog/variant.ts'
@@ -85,10 +85,10 @@ function formatBoolean(value: boolean): string {
 
 /**
  * Escapes a SKU or a barcode. An import removes any apostrophe before a code, so one that has its own gets a
- * second.
+ * second. A code that looks like a formatted number gets one too.
  */
 function formatCode(code: string | null): string {
-  return code?.startsWith("'") ? `'${code}` : escapeText(code ?? '')
+  return code && (code.startsWith("'") || readBarcode(code) !== code) ? `'${code}` : escapeText(code ?? '')
 }
 
 /** Marks a code as text if an import could otherwise not tell whether it has lost a leading zero. */

@@ -7,7 +7,7 @@ import type { Table } from '#http/core/csv/open.ts'
 import { checkErrorValues, type Column, type Row } from '#http/core/csv/table.ts'
 import { isErrorValue } from '#http/core/csv/values-in-text.ts'
 import { toStartOfDay } from '#http/core/ui/i18n/days.ts'
-import { readCode, readCustomsCode, readFreeCode, readTaxClass } from '#http/core/values/codes.ts'
+import { readBarcode, readCustomsCode, readFreeCode, readTaxClass } from '#http/core/values/codes.ts'
 import { namesCurrency } from '#http/core/values/currencies.ts'
 import { toInstant, toLocalDay, type WrittenDate } from '#http/core/values/dates.ts'
 import { readMeasure, readWeight } from '#http/core/values/measures.ts'
@@ -345,7 +345,7 @@ export class ValueReader {
     return date.day > lastDay ? date.day : toLocalDay(date, this.#file.timeZone)
   }
 
-  #code(row: Row, column: Column, read: typeof readCode): string | null | undefined {
+  #code(row: Row, column: Column, read: typeof readFreeCode): string | null | undefined {
     const cell = row.cell(column)
     if (!cell) return cell === '' ? null : undefined
     if (isFormulaError(cell)) return this.skip(column, 'a code')
@@ -366,7 +366,7 @@ export class ValueReader {
   }
 
   barcode(row: Row, column: Column): string | null | undefined {
-    return this.#code(row, column, readCode)
+    return this.#code(row, column, readBarcode)
   }
 
   sku(row: Row, column: Column): Sku | null | undefined {

@@ -26,6 +26,12 @@ export function readCode(cell: string): string | null {
   return code && (markedText.test(cell.trim()) ? code : dropZeroDecimals(code))
 }
 
+/** Like `readCode`, and removes the thousands separators that a number format has put into a barcode. */
+export function readBarcode(cell: string): string | null {
+  const [, grouped] = /^([1-9]\d{0,2}([.,’\s])(?:\d{3}\2){1,3}\d{3})(?:[.,]0{1,2})?$/.exec(cell.trim()) ?? []
+  return grouped?.replaceAll(/\D/g, '') ?? readCode(cell)
+}
+
 /** The last heading of each of the Harmonized System's chapters 01 to 09. Chapter 09 ends with 0910. */
 const lastHeadings = [6, 10, 9, 10, 11, 4, 14, 14, 10]
 

@@ -57,7 +57,10 @@ const otherUnit =
  * A remark such as `(net)` or `per piece` is none.
  */
 export function findTitleUnit(fullTitle: string): string | undefined {
-  const title = fullTitle.slice(0, 200).replaceAll(/(?<=\p{Ll}{2})(?=\p{Lu})|_/gu, ' ')
+  const title = fullTitle
+    .slice(0, 200)
+    .normalize('NFKC')
+    .replaceAll(/(?<=\p{Ll}{2})(?=\p{Lu})|_/gu, ' ')
   const marked = title.matchAll(/[([]([^()[\]]+)[)\]]|\b(?:in|en) (\S+)$/gi)
   const markedWords = marked.flatMap(([, inBrackets, last]) => (inBrackets ?? last!).split(/[\s/;]+|, /))
   // Outside brackets, only the last word counts, and not a letter that may be a size, as in `Stock L`.

@@ -215,7 +215,7 @@ function rowHtml(row: StockRow, at: number, hasFocus: boolean, options: TableOpt
   const quantity = inputTag({
     ...identify('quantity', t('Quantity')),
     value: row.quantity,
-    inputmode: 'numeric',
+    // It has no `inputmode`, because the number pad of an iPhone has no signs.
     maxlength: 20,
     placeholder: t('Not tracked'),
     ...(row.error && { 'aria-invalid': 'true', 'aria-describedby': `error-${at}` }),

@@ -3,7 +3,13 @@
 import { describe, expect, test } from 'vitest'
 import { toWritten } from '#http/core/ui/forms/numbers.ts'
 import { readAmount } from '#http/core/values/amounts.ts'
-import { readCode, readCustomsCode, readFreeCode, readTaxClass } from '#http/core/values/codes.ts'
+import {
+  readBarcode,
+  readCode,
+  readCustomsCode,
+  readFreeCode,
+  readTaxClass,
+} from '#http/core/values/codes.ts'
 import { readDates, readDay, toLocalDay } from '#http/core/values/dates.ts'
 import { readWeight } from '#http/core/values/measures.ts'
 import { isRefusal } from '#http/core/values/numbers.ts'
@@ -123,6 +129,7 @@ test.each([
 test.each([
   ['1.5', 'Weight (kg)', 1_500],
   ['1,5', 'Gewicht in kg', 1_500],
+  ['1.5', 'Weight（kg）', 1_500],
   ['2', 'weight_lbs', 907],
   ['2', 'weightKg', 2_000],
   ['2', 'Weight per unit [oz]', 57],
@@ -176,6 +183,12 @@ describe('a code', () => {
     const cells = ['4006381333931.0', '01067,00', "'12.0", '="007"', '4.00638E+12']
     expect(cells.map(readCode)).toEqual(['4006381333931', '01067', '12.0', '007', null])
     expect(readFreeCode('4711.0')).toBe('4711.0')
+  })
+
+  test('of a product loses the separators of a number format', () => {
+    const cells = ['4,006,381,333,931', '4\u00a0006\u00a0381\u00a0333\u00a0931,00', '4006381333931.0']
+    expect(new Set(cells.map(readBarcode))).toEqual(new Set(['4006381333931']))
+    expect(readBarcode("'12.345.678")).toBe('12.345.678')
   })
 
   test.each([

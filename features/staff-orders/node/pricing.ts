@@ -124,7 +124,7 @@ function quoteDraft(
   // Extensions' checkout hooks don't run for staff, so the method would otherwise disappear.
   const shipping = placed?.code === undefined ? undefined : [placed]
   const offer = (exemption ?? shipping) && { exemption, shipping }
-  const choices = { destination, discount, shippingMethod, offer, currency }
+  const choices = { destination, discount, shippingMethod, offer, currency, placed: base?.quote }
   const rated = pricing.quote(lines, choices)
   const isFree =
     draft.exchange || keepsShipping(tables, subject, discount) || isPromotedMethod(subject, shippingMethod)

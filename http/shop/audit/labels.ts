@@ -105,6 +105,7 @@ export const subjects: Labels = {
   'gift-cards': msg('Gift cards'),
   account: msg('Account'),
   checkout: msg('Checkout'),
+  'tax-limits': msg('Tax limit'),
   'invoice-numbers': msg('Invoice numbers'),
   'payment-methods': msg('Payments'),
   mail: msg('Email'),

@@ -3,9 +3,9 @@
 import type { AppContext, SharedContext } from '#http/core/context.ts'
 import { getCurrency } from '#http/core/currencies.ts'
 import type { Translator } from '#http/core/ui/i18n/translator.ts'
+import { nameCardLine } from '#node/shop/catalog/card-names.ts'
 import { translateFullTitle } from '#node/shop/catalog/line-title.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
-import { nameCardLine } from '#node/shop/currency/card-names.ts'
 import type { VariantId } from '#util/ids.ts'
 import { toProductContext } from '#util/text-contexts.ts'
 

@@ -152,6 +152,8 @@ export const deleteCurrency = command('currency.delete', {
     if (before === null) return failed('not-found', 'the shop has no such currency')
     if ((revision ?? before.revision) !== before.revision) return staleRevision(before.revision)
     if (before.isUsed) return failed('conflict', 'a currency that has been used can only be switched off')
+    const obstacle = currency.findDeletionObstacle(code)
+    if (obstacle !== null) return failed('conflict', obstacle)
     currency.setFurther(
       currency.listFurther().filter((other) => other !== before),
       index,

@@ -21,6 +21,7 @@ export class CurrencyTable {
   readonly #meta: Meta
   readonly #settings: SettingsTable
   readonly #guards: ((code: string) => Message | null)[] = []
+  readonly #deletionGuards: ((code: string) => Message | null)[] = []
   readonly #selling = new WeakMap<FurtherCurrency, SellingCurrency>()
   /** Undefined until the cluster is created. */
   #own: SellingCurrency | undefined
@@ -123,6 +124,16 @@ export class CurrencyTable {
   /** Adds a check that returns why a currency can't be switched off, or null if it can. */
   guardSwitchOff(guard: (code: string) => Message | null): void {
     this.#guards.push(guard)
+  }
+
+  /** Adds a check that returns why an unused currency can't be deleted, or null if it can. */
+  guardDeletion(guard: (code: string) => Message | null): void {
+    this.#deletionGuards.push(guard)
+  }
+
+  /** Returns why an unused currency can't be deleted, or null. */
+  findDeletionObstacle(code: string): Message | null {
+    return this.#deletionGuards.map((guard) => guard(code)).find(Boolean) ?? null
   }
 
   /** Returns why a currency can't be switched off, or null. */

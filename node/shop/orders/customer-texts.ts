@@ -3,8 +3,8 @@
  * change of the dictionary can't change what the customer has bought.
  */
 
+import { nameCardLine } from '#node/shop/catalog/card-names.ts'
 import { translateFullTitle, translateLineTitle } from '#node/shop/catalog/line-title.ts'
-import { nameCardLine } from '#node/shop/currency/card-names.ts'
 import type { AppliedPromotion } from '#node/shop/discounts/discount.ts'
 import { listNamedTaxes } from '#node/shop/quotes/totals.ts'
 import type { Translate } from '#util/text-contexts.ts'

@@ -15,8 +15,8 @@ import { getUncollectable } from '#node/shop/orders/shipments/cash-on-delivery.t
 import type { SettingValue } from '#node/shop/settings/setting.ts'
 import type { SettingsService } from '#node/shop/settings/settings.ts'
 import { invalidRequest } from '#util/field-errors.ts'
+import { usesCurrency } from '#util/local-currencies.ts'
 import type { GatewayDefinition } from './gateway.ts'
-import { usesCurrency } from './local-currencies.ts'
 
 /** The part of `GatewayService` that decides whether an order can be paid online. */
 type Gateways = {

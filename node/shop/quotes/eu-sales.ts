@@ -6,21 +6,10 @@
 import { getHome } from './checkout-settings.ts'
 import { isInEuropeanUnion } from './european-union.ts'
 import type { EuSale } from './exemption.ts'
-import { compactPostalCode, type Destination } from './places.ts'
+import type { Destination } from './places.ts'
 import { isLocal } from './tax-rate.ts'
 import { findTax, type TaxRules } from './tax.ts'
-
-/** Northern Ireland follows the EU's rules for goods, but not for services (Windsor Framework, article 8). */
-const northernIreland = 'XI'
-
-/**
- * Returns the member state that a place belongs to for VAT, or `XI` for Northern Ireland. Returns '' if the
- * place is outside the EU's VAT area.
- */
-export function findState({ country = '', postalCode = '' }: Destination): string {
-  if (country === 'GB' && compactPostalCode(postalCode).startsWith('BT')) return northernIreland
-  return country === 'MC' ? 'FR' : isInEuropeanUnion(country) ? country : ''
-}
+import { findState, northernIreland } from './vat-area.ts'
 
 /**
  * Returns whether an order can be the tax-free `sale`. The buyer's address and the buyer's VAT ID must each
@@ -42,7 +31,7 @@ export function isEuSale(
   const buyer = [findState(destination), prefix]
   const isCovered = (state: string): boolean =>
     isInEuropeanUnion(state) || (isShipped && state === northernIreland)
-  const usual = findTax(rules, destination).rates.get(null)
+  const usual = findTax(rules, destination, isShipped).rates.get(null)
   const isTaxFree = usual?.rate === '0' && (isLocal(usual) || usual.exemption?.reason === 'small-business')
   return (
     isShipped === (sale === 'intra-community') &&

@@ -24,10 +24,10 @@ import {
   productInputs,
 } from '#http/shop/catalog/slots.ts'
 import { translateProductTexts, translateTitle, getCardNaming } from '#http/shop/catalog/titles.ts'
+import { nameCardVariant } from '#node/shop/catalog/card-names.ts'
 import { translateVariantTitle } from '#node/shop/catalog/line-title.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { findFormerPrice, singleVariantTitle, type Variant } from '#node/shop/catalog/variant.ts'
-import { nameCardVariant } from '#node/shop/currency/card-names.ts'
 import { parseHandle } from '#util/ids.ts'
 import { toProductContext, toValueContext } from '#util/text-contexts.ts'
 import { card } from './card.ts'

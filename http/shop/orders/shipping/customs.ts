@@ -3,29 +3,24 @@
 import type { AppContext } from '#http/core/context.ts'
 import type { Columns } from '#http/core/csv/report.ts'
 import { formatPrice } from '#http/core/ui/i18n/price.ts'
-import { territories } from '#http/shop/quotes/admin/eu-vat.ts'
 import { priceVariant } from '#node/shop/currency/prices.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import type { OrderRecord, OrderLine } from '#node/shop/orders/order.ts'
 import { countUnshipped } from '#node/shop/orders/shipments/fulfillment.ts'
 import { getHome } from '#node/shop/quotes/checkout-settings.ts'
-import { findState } from '#node/shop/quotes/eu-sales.ts'
 import { parsePercent, scale, wholePercent } from '#node/shop/quotes/rounding.ts'
 import { findTax } from '#node/shop/quotes/tax.ts'
 import { allocateTaxes } from '#node/shop/quotes/totals.ts'
+import { crossesCustoms } from '#node/shop/quotes/vat-area.ts'
 import { getCurrentSku } from './ready.ts'
 
-/**
- * Returns whether an order's parcel crosses a customs border. A parcel abroad does, unless it stays in the
- * EU's VAT area. So does a parcel to a territory outside that area, such as the Canary Islands.
- */
+/** Returns whether an order's parcel crosses a customs border. An order without a country stays in the shop's. */
 export function needsCustoms({ node }: AppContext, { contact = {} }: OrderRecord): boolean {
   const home = getHome(node.quotes.checkoutSettings)
-  const { country = home.country, postalCode = '' } = contact
-  const isInTerritory = territories.some(
-    ([state, prefixes]) => state === country && prefixes.some((prefix) => postalCode.startsWith(prefix)),
+  return crossesCustoms(
+    home,
+    contact.country === undefined ? { ...home, ...contact, country: home.country } : contact,
   )
-  return isInTerritory || (country !== home.country && !(findState(contact) && findState(home)))
 }
 
 /**

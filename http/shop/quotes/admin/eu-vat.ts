@@ -27,34 +27,14 @@ const standardRates =
     .split(/,\s+/)
     .map((entry) => ({ country: entry.slice(0, 2), rate: entry.slice(3) }))
 
-/**
- * The postal code prefixes of the territories that belong to an EU member state, but lie outside the EU's VAT
- * area, such as the Canary Islands (Directive 2006/112, article 6).
- */
-export const territories = Object.entries({
-  DE: ['27498', '78266'],
-  ES: ['35', '38', '51', '52'],
-  FI: ['22'],
-  FR: ['97', '986', '987', '988'],
-  GR: ['63086', '63087'],
-  IT: ['22061', '23041'],
-})
-
-/**
- * Returns the suggested tax rates that the settings don't have yet: the member states' standard rates if the
- * shop charges the destination's VAT, and a rate of 0 for the `territories` if `addsTerritories` is set.
- */
-function listMissingRates(settings: CheckoutSettings, addsTerritories: boolean): TaxRate[] {
+/** Returns the member states' standard rates that the settings lack, if the shop charges the destination's VAT. */
+function listMissingRates(settings: CheckoutSettings): TaxRate[] {
+  if (settings.euVat !== 'destination') return []
   const common = { region: null, postalPrefix: null, taxClass: null, shipping: 'goods' } as const
-  const exemption = { reason: 'export', note: '' } as const
-  const standard = standardRates.map((rate) => ({ ...common, ...rate }))
-  const exempt = territories.flatMap(([country, codes]) =>
-    codes.map((postalPrefix) => ({ ...common, country, postalPrefix, rate: '0', exemption })),
-  )
   const known = new Set(settings.taxRates.map(toTaxRateKey))
-  return [...(settings.euVat === 'destination' ? standard : []), ...(addsTerritories ? exempt : [])].filter(
-    (rate) => !known.has(toTaxRateKey(rate)),
-  )
+  return standardRates
+    .map((rate) => ({ ...common, ...rate }))
+    .filter((rate) => !known.has(toTaxRateKey(rate)))
 }
 
 /** The admin page on which the merchant chooses which VAT applies in other member states. */
@@ -63,7 +43,7 @@ export const euVatPages = editPages({
   noun: msg('tax settings'),
   load: ({ shop }) => {
     const { euVat } = shop.node.quotes.checkoutSettings
-    return { value: { ...(euVat !== null && { euVat }), addsTerritories: euVat === null } }
+    return { value: { ...(euVat !== null && { euVat }) } }
   },
   inputs: (input) => ({
     euVat: input.radios(t('Consumers in other EU countries pay'), [
@@ -81,16 +61,11 @@ export const euVatPages = editPages({
         ),
       ],
     ]),
-    addsTerritories: input.checkbox(t('Add the places outside the EU’s VAT area, without tax'), {
-      hint: t(
-        'Heligoland, Büsingen, the Canary Islands, Ceuta, Melilla, Åland, overseas France, Mount Athos, Livigno and Campione.',
-      ),
-    }),
   }),
-  save: ({ euVat, addsTerritories }, { shop }) =>
+  save: ({ euVat }, { shop }) =>
     shop.node.quotes.update((settings) => {
       if (!isInEuropeanUnion(settings.country)) throw invalidField('euVat', t('your shop is not in the EU'))
-      const added = listMissingRates({ ...settings, euVat }, addsTerritories)
+      const added = listMissingRates({ ...settings, euVat })
       return prepareSettings({ ...settings, euVat, taxRates: [...settings.taxRates, ...added] })
     }),
   layout: (fields, { shop }) => ({
@@ -99,7 +74,7 @@ export const euVatPages = editPages({
     intro: countryReminder(shop.node.quotes.checkoutSettings),
     fields: section(
       t('Other EU countries'),
-      [fields.euVat, fields.addsTerritories],
+      fields.euVat,
       t(
         'Until you choose, a country without a rate of its own pays your VAT. Month-end shows your sales to each country.',
       ),

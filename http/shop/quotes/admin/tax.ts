@@ -42,6 +42,7 @@ import { describeCountries, listCountryChoices } from './places.ts'
 import { taxRateInput } from './tax-form.ts'
 import { taxImportPages } from './tax-import.ts'
 import { describePlace, rateHtml, shippingLabels, startHtml } from './tax-labels.ts'
+import { taxLimitHtml, taxLimitPages } from './tax-limit.ts'
 import { importedNotice, taxTablePages } from './tax-table.ts'
 import { findTaxWarnings } from './warnings.ts'
 
@@ -231,6 +232,7 @@ function countryView(visit: AdminVisit, message: Content): View {
   const title = t('Tax: {country}', { country: nameCountry(country) })
   const body = html`${breadcrumb(path, t('settings|Tax'))}
   ${pageHead(title, addLink(`${listPath}/new`, t('tax|Add rate')))} ${message}
+  ${all.length > 0 && taxLimitHtml(shop, country)}
   ${(all.length + imported.length > 20 || q !== '') && search}
   ${untitledSection(ratesTable(rows, imported.length > 0 ? t('No rates of your own found.') : t('No rates found.')))}
   ${nextPageLink(listPath, { q }, found.length > start + pageSize ? String(start + pageSize) : null)}
@@ -308,5 +310,6 @@ export const taxPages = [
   adminPage('settings:read').get(`${path}/:country`, (visit) =>
     countryView(visit, doneNotice(visit, msg('tax|Rate'))),
   ),
+  ...taxLimitPages,
   ...taxFormPages,
 ]

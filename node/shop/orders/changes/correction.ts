@@ -39,7 +39,7 @@ function checkDestination({ pricing }: OrderRows, order: OrderRecord, given: Con
       problem: withValues('shipping and tax depend on the country; {advice}', { advice: nested(advice) }),
       path,
     }
-  return pricing.isTaxedAlike(lines, quote, before, contact)
+  return pricing.isTaxedAlike(lines, quote, before, contact, order.conversion)
     ? null
     : {
         problem: withValues(

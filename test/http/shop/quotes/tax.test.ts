@@ -344,7 +344,7 @@ describe('a scheduled tax rate', () => {
     expectRates('18')
     await importRates(`DE,,,,21,,,,,,,${firstDay}`, `AT,,,,25,,,,,,,${firstDay}`)
     expectRates('18')
-    await fill('/admin/tax/eu', { euVat: 'destination', addsTerritories: '' })
+    await fill('/admin/tax/eu', { euVat: 'destination' })
     expect(findRate({ country: 'AT' })?.rate).toBe('20')
     const { json } = await call('GET', 'checkout-settings')
     expect((await call('PUT', 'checkout-settings', json)).status).toBe(200)

@@ -3,7 +3,7 @@
 import { sum } from 'es-toolkit/math'
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { nameCardVariant } from '#node/shop/currency/card-names.ts'
+import { nameCardVariant } from '#node/shop/catalog/card-names.ts'
 import { rateSchema, toBookAmount, toIdentity, type SellingCurrency } from '#node/shop/currency/conversion.ts'
 import {
   findHighestPrice,

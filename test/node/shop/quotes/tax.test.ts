@@ -8,6 +8,7 @@ import { findPostalRates, toPostalLine } from '#node/shop/quotes/postal-rates.ts
 import type { QuoteLine } from '#node/shop/quotes/quote.ts'
 import type { TaxRate } from '#node/shop/quotes/tax-rate.ts'
 import { listNamedTaxes } from '#node/shop/quotes/totals.ts'
+import { crossesCustoms } from '#node/shop/quotes/vat-area.ts'
 import { shippingRate, taxRate } from '#test/fixtures/checkout.ts'
 import { line, price } from './pricing.ts'
 
@@ -85,6 +86,12 @@ describe('a shop in the EU', () => {
     ['destination', { country: 'AT' }, '20 20 AT'],
     ['destination', { country: 'MC', postalCode: '98000' }, '20 20 FR'],
     ['destination', { country: 'IT' }, '19 7 DE'],
+    [null, { country: 'GB', postalCode: 'BT1 1AA' }, '19 7 DE'],
+    ['destination', { country: 'GB', postalCode: 'bt11aa' }, '19 7 DE'],
+    ['destination', { country: 'GB', postalCode: 'SW1A 1AA' }, '0 0 GB'],
+    [null, { country: 'ES', postalCode: '38001' }, '0 0 ES'],
+    ['home', { country: 'DE', postalCode: '78266' }, '0 0 DE'],
+    ['destination', { country: 'FR', postalCode: '97400' }, '0 0 FR'],
   ] as const)(
     'an EU shop with euVat set to %s charges the destination %j these rates and tax country: %s',
     ([euVat, destination, expected]) => {
@@ -92,6 +99,26 @@ describe('a shop in the EU', () => {
       expect(`${listRates(quote)} ${quote.taxCountry}`).toBe(expected)
     },
   )
+
+  test('Northern Ireland is a member state for goods, whatever Great Britain pays', () => {
+    const belfast = { country: 'GB', postalCode: 'BT1 1AA' }
+    const findRate = (rate: TaxRate, euVat: 'home' | 'destination', item = lamp) =>
+      listRates(priceInGermany([item], belfast, [rate], { euVat }))
+    const exempt = taxRate('GB', '0', { exemption: exported, deductsHomeTax: true })
+    expect(findRate(exempt, 'destination')).toBe('19')
+    expect(findRate(exempt, 'destination', course)).toBe('0')
+    expect(findRate(taxRate('GB', '20'), 'destination')).toBe('20')
+    expect(findRate(taxRate('GB', '20'), 'home')).toBe('19')
+  })
+
+  test('a territory outside the VAT area keeps a rate of its own, and its shops export to the EU', () => {
+    const tenerife = { country: 'ES', postalCode: '38001' }
+    const local = taxRate('ES', '7', { postalPrefix: '38' })
+    expect(listRates(priceInGermany([lamp], tenerife, [local], { euVat: 'home' }))).toBe('7')
+    const there = { country: 'ES', postalCode: '35001', taxRates: [taxRate('ES', '7')] }
+    expect(listRates(priceInGermany([lamp], tenerife, [], there))).toBe('7')
+    expect(listRates(priceInGermany([lamp], { country: 'DE' }, [], there))).toBe('0')
+  })
 
   test('a small business’s exemption applies in every country, but an exemption for exports does not apply at home or within the EU', () => {
     const findReason = (reason: 'export' | 'small-business', country: string) => {
@@ -210,4 +237,19 @@ test('a tax class gets the rate that differs from it only by case, unless a rate
   expect(listRates(priceInGermany([book], { country: 'NL' }, dutch))).toBe('9')
   const lines = [book, line(1_000, { taxClass: 'reduced' })]
   expect(listRates(priceInGermany(lines, {}, [taxRate('DE', '5', { taxClass: 'reduced' })]))).toBe('7 5')
+})
+
+test.for([
+  ['ES 35001', 'ES 28001', true],
+  ['ES 35001', 'DE 10115', true],
+  ['ES 35001', 'ES 38001', false],
+  ['ES 35001', 'ES 51001', true],
+  ['DE 10115', 'GB BT11AA', false],
+  ['DE 10115', 'MC 98000', false],
+  ['GB BT11AA', 'GB SW1A1AA', false],
+  ['GB SW1A1AA', 'IM IM11AA', false],
+  ['GB SW1A1AA', 'JE JE23AB', true],
+] as const)('goods between %s and %s pass customs in both directions: %s', ([one, other, expected]) => {
+  const [from, to] = [one, other].map((place) => ({ country: place.slice(0, 2), postalCode: place.slice(3) }))
+  expect([crossesCustoms(from!, to!), crossesCustoms(to!, from!)]).toEqual([expected, expected])
 })

@@ -3,10 +3,10 @@
  * which is false for a card in euros.
  */
 
-import type { Product } from '#node/shop/catalog/product.ts'
+import { isFurther, type SellingCurrency } from '#node/shop/currency/conversion.ts'
+import { priceVariant } from '#node/shop/currency/prices.ts'
 import type { CatalogAmount, OrderAmount } from '#util/money.ts'
-import { isFurther, type SellingCurrency } from './conversion.ts'
-import { priceVariant } from './prices.ts'
+import type { Product } from './product.ts'
 
 /** The currency of a name, and how to write an amount in it. The default is `46.00 EUR`, which needs no locale. */
 type Naming = {

@@ -1,4 +1,4 @@
-/** The currencies in which a carrier can collect money in each country. */
+/** The currencies that each country uses. */
 
 /** The countries that use a currency, besides the country with which its code begins. */
 const otherCountries: Readonly<Record<string, string>> = {

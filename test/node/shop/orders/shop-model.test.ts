@@ -9,7 +9,7 @@ import type { EventName } from './model/story.ts'
 import { settleStory, stepsPerStory, tellStory, weights } from './model/whole-shop.ts'
 
 const seeds = range(seed, seed + cases(100_000, 600) / stepsPerStory)
-/** A part takes about two minutes, so that a long run shows its progress, and no test reaches its timeout. */
+/** A long run has several parts, so that no test reaches its timeout. */
 const storiesPerPart = 100
 
 test.for(chunk(seeds, storiesPerPart).map((part) => [part[0]!, part] as const))(

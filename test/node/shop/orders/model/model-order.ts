@@ -345,10 +345,10 @@ export class ModelOrder {
     return this.isSale ? (this.lines.get(name)?.atCounter ?? 0) : 0
   }
 
-  /** Returns the units of a variant that the customer has, and that are not credited. */
+  /** Returns the units of a variant that the customer has, and that no credit names. */
   countWithCustomer(name: string): number {
     const { shipped = 0, atCounter = 0 } = this.lines.get(name) ?? {}
-    return this.isSale ? shipped - atCounter : 0
+    return shipped - atCounter
   }
 
   countCredited(name: string, ...places: CreditedUnit['place'][]): number {

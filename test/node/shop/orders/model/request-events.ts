@@ -4,6 +4,7 @@ import { buyerContact } from '#test/fixtures/invoices.ts'
 import type { CommandBody } from '#test/fixtures/stores.ts'
 import type { ModelRequest } from './model-order.ts'
 import { findLine, withOne, type Events, type Plan, type Scene } from './scene.ts'
+import { demand } from './violation.ts'
 
 const periodDays = 14
 
@@ -37,7 +38,10 @@ export const requestEvents = {
       const body = toStatement(scene)
       return {
         command: { kind: 'withdrawal.request-return', ...body, items, days: 60 },
-        record: () => void model.requests.push({ id: body.id, name, units, settledBy: [], end: null }),
+        record() {
+          demand('requests', model.isSale, 'a refunded order has taken a request')
+          model.requests.push({ id: body.id, name, units, settledBy: [], end: null })
+        },
       }
     })
   },

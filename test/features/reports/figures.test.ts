@@ -1,4 +1,4 @@
-/** The figures of a sales report. `test/node/shop/orders/ledger-report.ts` has its property. */
+/** The figures of a sales report. `test/node/shop/orders/model/report.ts` has its property. */
 
 import { describe, expect, test } from 'vitest'
 import { bestSellersReport } from '#features/reports/node/best-sellers.ts'

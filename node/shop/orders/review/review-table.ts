@@ -28,15 +28,13 @@ export class ReviewTable extends Table {
   }
 
   /**
-   * Returns all orders for which the shop owes goods or money, or awaits a return or the rest of a payment. It is
-   * not bounded, and may name an order twice.
+   * Returns all orders for which the shop owes goods or money, or awaits the rest of a payment. It is not
+   * bounded.
    */
   listUnfinished(): OrderId[] {
     const sql = `SELECT id FROM orders INDEXED BY orders_by_status WHERE status IN ('placed', 'paid')
       UNION ALL SELECT id FROM orders INDEXED BY orders_by_payment
-        WHERE ${valueOf('payment')} IN ('refund-due', 'partially-paid', 'repayment-due')
-      UNION ALL SELECT id FROM orders INDEXED BY orders_awaiting_pickup WHERE ${typeOf('awaitsPickup')} = 'true'
-      UNION ALL SELECT id FROM orders INDEXED BY orders_awaiting_return WHERE ${typeOf('awaitsReturn')} = 'true'`
+        WHERE ${valueOf('payment')} IN ('refund-due', 'partially-paid', 'repayment-due')`
     return this.connection.column<OrderId>(sql)
   }
 

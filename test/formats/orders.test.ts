@@ -34,7 +34,7 @@ test('this tree says the same as 1.0.0 about the recorded orders, except for lis
     for (const name of result.changes) changes.add(name)
   }
   expect(differences.slice(0, 20), `the first of ${differences.length} differences`).toEqual([])
-  const listed = intendedChanges.map(({ name }) => name)
+  const listed = intendedChanges.flatMap(({ name, isRare }) => (isRare ? [] : name))
   expect(changes, 'each listed change alters an answer').toEqual(new Set(listed))
 })
 

@@ -10,6 +10,8 @@ import type { RecordedShop } from './recording.ts'
 type Change = {
   readonly name: string
   readonly paths: RegExp
+  /** Set if the fixture has no such answer, and only the larger recording has. */
+  readonly isRare?: true
   readonly apply: (body: never, shop: RecordedShop) => unknown
 }
 
@@ -93,6 +95,25 @@ function omitDownloads(ids: readonly string[], shop: RecordedShop): string[] {
   })
 }
 
+type PricedOrder = {
+  readonly number: string
+  readonly pricesIncludeTax: boolean
+  readonly lines: readonly { sku: string; taxRate: string; lineTotal: Money; discount: Money }[]
+}
+
+/** Takes the tax off the value in a row of the carrier's file, if the row's item is free. */
+function deductTax(row: Row, { readings }: RecordedShop): Row {
+  const orders = readings.map(({ answer }) => answer.body as Partial<PricedOrder> | null)
+  const order = orders.find((one) => one?.lines && one.number === row['Reference']) as PricedOrder
+  const line = order.lines.find(
+    ({ sku, lineTotal, discount }) => sku === row['Item SKU'] && lineTotal.amount === discount.amount,
+  )
+  if (line === undefined || !order.pricesIncludeTax) return row
+  const cents = Math.round((10_000 * Number(row['Item unit value'])) / (100 + Number(line.taxRate)))
+  const format = (units: number): string => ((units * cents) / 100).toFixed(2)
+  return { ...row, 'Item unit value': format(1), 'Item total value': format(Number(row['Item quantity'])) }
+}
+
 /** The changes that were made on purpose. */
 export const intendedChanges: readonly Change[] = [
   {
@@ -124,6 +145,15 @@ export const intendedChanges: readonly Change[] = [
       }))
       return { columns: [...csv.columns, 'Paid by gift card', 'Refunded to gift card'], rows }
     },
+  },
+  {
+    name: 'the customs value of a free item is without tax',
+    paths: /customs=true$/,
+    isRare: true,
+    apply: (csv: Csv, shop) => ({
+      ...csv,
+      rows: csv.rows.map((row) => (row['Item SKU'] ? deductTax(row, shop) : row)),
+    }),
   },
   {
     name: 'a return that has ended has an `outcome`',

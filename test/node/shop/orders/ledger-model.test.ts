@@ -16,28 +16,10 @@ import { listShipments } from '#node/shop/orders/shipments/shipments.ts'
 import { reportSales, runReport } from '#test/fixtures/reports.ts'
 import { cases, seed } from '#test/harness/settings.ts'
 import type { OrderId } from '#util/ids.ts'
+import { goodsEvents, moneyEvents, otherEvents } from './model/order-events.ts'
 import { CostBook, expectMargins, expectReportLikeOrders } from './model/report.ts'
 import { Story } from './model/story.ts'
 
-/** Events whose amount is fixed, so that they are independent of those in `goodsEvents`. */
-const moneyEvents = ['pay', 'payAtStripe', 'chargeBack', 'loseDispute', 'voidPayment'] as const
-/** Events that change what is owed or has shipped. */
-const goodsEvents = ['ship', 'edit', 'exchange', 'credit', 'reduce', 'giveGoodwill', 'cancel'] as const
-/** Events that depend on the balance, or undo another. */
-const otherEvents = [
-  'refund',
-  'refundAtStripe',
-  'refundInDashboard',
-  'winDispute',
-  'endHold',
-  'reopen',
-  'recordParcel',
-  'writeOff',
-  'voidCredit',
-  'undoExchange',
-  'settleReturn',
-  'remitCash',
-] as const
 const events = [...moneyEvents, ...goodsEvents, ...goodsEvents, ...otherEvents]
 
 const workLists: Partial<OrderPageQuery>[] = [

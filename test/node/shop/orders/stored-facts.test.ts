@@ -25,7 +25,8 @@ import {
 import { cases, seed } from '#test/harness/settings.ts'
 import { minuteMs } from '#util/durations.ts'
 import type { OrderId } from '#util/ids.ts'
-import { Story, goodsEvents, moneyEvents, otherEvents } from './ledger-story.ts'
+import { goodsEvents, moneyEvents, otherEvents } from './model/order-events.ts'
+import { Story } from './model/story.ts'
 
 const lists: Partial<OrderPageQuery>[] = [
   { open: 'to-ship' },
@@ -149,7 +150,7 @@ test('a shop stores no fact below level 5, and then gives the same answers howev
 
 test('after each step of random histories, the stored facts and the answers equal those computed anew', () => {
   for (let run = seed; run < seed + cases(60, 4); run += 1) {
-    const story = new Story(run, undefined, run % 4 === 0)
+    const story = new Story(run, { isInZloty: run % 4 === 0 })
     for (let step = 0; step < 25; step += 1) {
       if (!story.apply(story.draw([...moneyEvents, ...goodsEvents, ...otherEvents]))) continue
       expect(() => expectSameWhileFilling(story.shop), `seed ${run}, step ${step}`).not.toThrow()

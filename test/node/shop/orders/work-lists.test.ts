@@ -12,7 +12,8 @@ import { summarize } from '#test/fixtures/reports.ts'
 import { orderId, replace, variant } from '#test/fixtures/stores.ts'
 import { cases, seed } from '#test/harness/settings.ts'
 import type { OrderId } from '#util/ids.ts'
-import { Story, goodsEvents, moneyEvents, otherEvents } from './ledger-story.ts'
+import { goodsEvents, moneyEvents, otherEvents } from './model/order-events.ts'
+import { Story } from './model/story.ts'
 
 /** The tabs of the admin's list of orders that have a count, by the name of that count. */
 const counted = {

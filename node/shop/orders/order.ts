@@ -73,7 +73,7 @@ export type UnpaidLimit = z.infer<typeof unpaidLimitSchema>
  * - `possible-duplicate`: a provider has reported a refund or chargeback that staff may have recorded too.
  * - `unverified-buyer`: it is tax-free for a VAT ID that was typed at the checkout, and staff have yet to
  *   check that the VAT ID is the buyer's own.
- * - `inconsistent`: something that has already happened was recorded, although the order then did not add up.
+ * - `inconsistent`: it does not add up, because of an entry that had to be recorded, or of an earlier release.
  * - `ended-early`: below feature level 4, an exchange has ended the order before its free items shipped.
  */
 export const holdSchema = z.enum([

@@ -144,7 +144,7 @@ const holdTexts = {
   ],
   inconsistent: [
     msg(
-      'A payment, a refund or a parcel was recorded, but this order’s amounts or units no longer add up. Compare its history with your bank and your parcels, and correct what is wrong. Then end the hold.',
+      'This order’s amounts or units don’t add up. Compare its history with your bank and your parcels, and correct what is wrong. Then end the hold.',
     ),
     msg('End hold'),
   ],

@@ -2,13 +2,13 @@ import { z } from 'zod'
 import { startBatchJob } from '#node/core/log/batch-job.ts'
 import { command, succeeded } from '#node/core/module.ts'
 import { withHold } from '#node/shop/orders/ledger/holds.ts'
-import { hasEndedEarly } from '#node/shop/orders/ledger/old-shape/ended-early.ts'
+import { findOldFault } from '#node/shop/orders/ledger/old-shape/faults.ts'
 import type { OrderContext, OrderRows } from '#node/shop/orders/orders-table.ts'
 import { factsLevel } from './facts-table.ts'
 
 /**
- * Stores the facts of the next batch of orders from an earlier feature level. Those that have ended early go to
- * staff.
+ * Stores the facts of the next batch of orders from an earlier feature level. Those that an earlier release has
+ * left wrong go to staff.
  */
 export const fillFacts = command('orders.fill-facts', {
   level: factsLevel,
@@ -18,8 +18,10 @@ export const fillFacts = command('orders.fill-facts', {
   // Store no result for deduplication. A repeated command only fills the next batch.
   derive: () => null,
   apply: ({ orders }: OrderRows) => {
-    for (const order of orders.facts.fillBatch().filter(hasEndedEarly))
-      orders.rewrite(withHold(order, 'ended-early', true), null)
+    for (const order of orders.facts.fillBatch()) {
+      const hold = findOldFault(order)
+      if (hold !== undefined) orders.rewrite(withHold(order, hold, true), null)
+    }
     return succeeded(null)
   },
 })

@@ -12,9 +12,9 @@ import { sumCredits } from './credits.ts'
 import { followStatus, moveUnits } from './decide-units.ts'
 import { createSums, subtractStates, type Counts, type Effects, type Sums } from './effects.ts'
 import type { EntryKind, HistoryEntry } from './entry.ts'
-import { findLatest, getCredit, listEvents } from './events.ts'
+import { getCredit, listEvents } from './events.ts'
 import { listEntries, type LedgerOrder } from './history.ts'
-import { findEnd, findFirstCurrent, isOpenStatus, isSale, listSteps } from './ledger.ts'
+import { findEnd, findFirstCurrent, isOpenStatus, isSale, listSteps, findCancellation } from './ledger.ts'
 import { addUpUnits } from './places.ts'
 
 /** The kinds of entries that can have an amount of money. */
@@ -67,11 +67,6 @@ type Decision = {
   readonly units: Counts
 }
 
-/** Returns whether an order is canceled or expired, and was not reopened since. */
-function isCancelled(order: LedgerOrder): boolean {
-  return (findLatest(order, 'cancelled', 'expired', 'reopened')?.kind ?? 'reopened') !== 'reopened'
-}
-
 function postAmount({ entry, money }: Decision): void {
   if (!('amount' in entry)) return
   const { kind, amount = 0 } = entry
@@ -107,7 +102,7 @@ function postCredits({ order, entry, total, money }: Decision): void {
   if (kind === 'cancelled' || kind === 'expired' || kind === 'refused') money.credited = total
   if (kind === 'reopened') money.credited = sumCredits(order)
   if ('voids' in entry) money.writtenOff = sumWriteOffs(order, entry.voids!)
-  if ('voids' in entry && entry.voids! >= findFirstCurrent(order) && !isCancelled(order))
+  if ('voids' in entry && entry.voids! >= findFirstCurrent(order) && !findCancellation(order))
     money.credited -= getCredit(listEvents(order)[entry.voids!]!)?.total ?? 0
 }
 
@@ -117,7 +112,7 @@ function postCredits({ order, entry, total, money }: Decision): void {
  */
 function isRestoring({ order, entry, total, money }: Decision, before: OrderStatus): boolean {
   const voidsCredit = 'voids' in entry && 'credit' in listEvents(order)[entry.voids!]!
-  if (entry.kind !== 'reopened' && (!voidsCredit || isCancelled(order))) return false
+  if (entry.kind !== 'reopened' && (!voidsCredit || findCancellation(order))) return false
   return before !== 'refunded' || money.credited < total || entry.kind === 'return-voided'
 }
 
@@ -157,8 +152,7 @@ function decideEffects(
   postCredits(decision)
   const status = decideStatus(decision, before, sums.refunded)
   followStatus(decision.units, order, lines, entry, status)
-  // Shrink the write-off to what is still owed. The part that a later payment or credit has covered does not come
-  // back, so a new debt needs a new write-off.
+  // Shrink the write-off to what is still owed. A new debt then needs a new write-off.
   const debt = isOpenStatus(status) ? 0 : total - money.credited - money.paid + money.refunded
   money.writtenOff = Math.min(money.writtenOff, Math.max(0, debt))
   return subtractStates(

@@ -7,7 +7,7 @@
 import type { OrderPayment } from '#node/shop/orders/order.ts'
 import type { OrderStatus } from '#node/shop/orders/parts.ts'
 import { addMoney, createSums } from './effects.ts'
-import { listEventsOf, listEvents } from './events.ts'
+import { listEventsOf, listEvents, findLatest } from './events.ts'
 import { listEntries, type HasHistory, type LedgerOrder } from './history.ts'
 
 /** An order's money, in minor units. */
@@ -121,6 +121,12 @@ export function findEnd(order: LedgerOrder): Step | undefined {
 export function findAbort(order: LedgerOrder): Step | undefined {
   const end = findEnd(order)
   return end && isOpenStatus(end.before) ? end : undefined
+}
+
+/** Returns the event that has canceled an order, or by which it has expired, unless the order was reopened since. */
+export function findCancellation(order: HasHistory) {
+  const last = findLatest(order, 'cancelled', 'expired', 'reopened')
+  return last?.kind === 'reopened' ? undefined : last
 }
 
 /**

@@ -6,7 +6,7 @@ import { findLatest, listEvents, listEventsOf } from './events.ts'
 import { sumCardPayments } from './gift-cards.ts'
 import type { HasHistory, LedgerOrder } from './history.ts'
 import { isInReview } from './holds.ts'
-import { listPayments, getLedger, listSteps } from './ledger.ts'
+import { listPayments, getLedger, listSteps, findCancellation } from './ledger.ts'
 
 /** Returns whether staff created an order. Its contact is then trusted. */
 export function isByStaff({ history }: HasHistory): boolean {
@@ -56,8 +56,7 @@ export function isExpired(order: OrderRecord): boolean {
 
 /** Returns whether an order can be reopened: it was placed, and is now canceled or expired. */
 export function canReopen(order: OrderRecord): boolean {
-  const last = findLatest(order, 'cancelled', 'expired', 'reopened')
-  return order.number !== null && last !== undefined && last.kind !== 'reopened'
+  return order.number !== null && findCancellation(order) !== undefined
 }
 
 /** Returns whether an order is an exchange that was canceled, and whose customer keeps the original items. */

@@ -1,5 +1,6 @@
 /** Adds up where an order's units are. Every count is by the index of the line. */
 
+import { sumBy } from 'es-toolkit/math'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { addUnits, createCounts, type Counts } from './effects.ts'
 import { getRevision, listEntries, type LedgerOrder } from './history.ts'
@@ -23,10 +24,9 @@ export function countPlaces(order: LedgerOrder): Readonly<Record<keyof Counts, r
 /** Returns how many units of each line were returned or canceled. An aborted order has credited all its units. */
 export function countReturned(order: LedgerOrder): number[] {
   if (findAbort(order)) return order.lines.map(({ quantity }) => quantity)
-  const { removed, awaited, restocked, discarded, kept } = countPlaces(order)
-  return removed.map(
-    (units, line) => units + awaited[line]! + restocked[line]! + discarded[line]! + kept[line]!,
-  )
+  const { awaited, removed, cancelled, restocked, discarded, kept } = countPlaces(order)
+  const counts = [awaited, removed, cancelled, restocked, discarded, kept]
+  return order.lines.map((_line, index) => sumBy(counts, (units) => units[index]!))
 }
 
 /**

@@ -1,10 +1,12 @@
 /** The shape of entries below feature level 5. `test/formats/orders.test.ts` compares it with 1.0.0 itself. */
 
 import { expect, test } from 'vitest'
+import { getRemainder } from '#node/shop/orders/ledger/credits.ts'
 import { entrySchema } from '#node/shop/orders/ledger/entry.ts'
 import { listEntries } from '#node/shop/orders/ledger/history.ts'
 import { toOldShape } from '#node/shop/orders/ledger/old-shape/encoder.ts'
 import { oldEntrySchema } from '#node/shop/orders/ledger/old-shape/schema.ts'
+import { countPlaces } from '#node/shop/orders/ledger/places.ts'
 import { publishHistory } from '#node/shop/orders/ledger/published.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { LedgerShop } from '#test/fixtures/ledger-shop.ts'
@@ -39,21 +41,27 @@ test('below level 5, an order is stored and returned in the old shape, and takes
   expect(publishHistory(changed).slice(0, -1)).toEqual(old.history)
 })
 
-test('an undo that the old shape can’t express waits until the upgrade is finalized', () => {
+test('a canceled order that a void has made open again in 1.0.0 has nothing to ship, and goes to staff', () => {
   const shop = new LedgerShop()
   setLevel(shop, 4)
-  const id = shop.change(shop.create({ S: 2 }), 'shipped', 'written-off', { to: 'credited', lines })
-  // The old shape would write off the voided credit too, although nobody has decided that.
-  expect(() => shop.change(id, { to: 'voided', entry: 4 })).toThrow('once the upgrade is finalized')
+  const id = shop.change(shop.create({ S: 2 }), { to: 'credited', lines }, 'cancelled')
+  expect(() => shop.change(id, { to: 'voided', entry: 2 })).toThrow('can’t be voided')
+  const order = shop.get(id)
+  const voided = { status: 'voided', at: order.createdAt, by: 'admin', voids: 2, isUnshipping: true } as const
+  const history = [...publishHistory(order), voided]
+  shop.voter.shop.transaction(({ orders }) => orders.rewrite({ ...order, status: 'paid', history }, null))
+  expect(countPlaces(shop.get(id))).toMatchObject({ toShip: [0], withCustomer: [0], cancelled: [2] })
+  expect(getRemainder(shop.get(id)).quantities).toEqual([0])
+
   setLevel(shop, 5)
-  expect(shop.balance(shop.change(id, { to: 'voided', entry: 4 }))).toBe(4_000)
+  shop.run({ kind: 'orders.fill-facts' })
+  expect(shop.get(id).holds).toContain('inconsistent')
+  expect([shop.get(shop.change(id, 'cancelled')).status, shop.stock('S')]).toEqual(['cancelled', 10])
 })
 
 test('random histories keep their kinds and effects in the old shape, and match the schema', () => {
-  // The old shape has no entries for requests, and the test above shows how it differs after a write-off.
-  const names = (Object.keys(weights) as EventName[]).filter(
-    (name) => !['requestReturn', 'writeOff'].includes(name),
-  )
+  // The old shape has no entries for requests.
+  const names = (Object.keys(weights) as EventName[]).filter((name) => name !== 'requestReturn')
   for (let run = seed; run < seed + cases(100, 5); run += 1) {
     const story = new Story(run)
     for (let step = 0; step < 200; step += 1) story.apply(story.draw(names))

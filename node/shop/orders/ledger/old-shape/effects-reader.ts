@@ -115,7 +115,8 @@ function creditUnits(
   for (const { line, quantity } of credit?.lines ?? []) named[line]! += quantity
   for (const [line, { quantity, isGift }] of replay.versions[0]!.lines.entries()) {
     const tally = getTally(replay, line)
-    const unshipped = wasOpen ? quantity - tally.removed - Math.max(tally.returned, shipped[line]!) : 0
+    const left = quantity - tally.removed - tally.cancelled - Math.max(tally.returned, shipped[line]!)
+    const unshipped = wasOpen ? Math.max(0, left) : 0
     const returned = isReturn && !isGift ? named[line]! : Math.max(0, named[line]! - unshipped)
     const removed = named[line]! - returned
     const cancelled = isEnd ? unshipped - removed : 0
@@ -176,7 +177,8 @@ function count(replay: Replay): Counts {
   for (const [line, { quantity, requiresShipping }] of lines.entries()) {
     const { removed, cancelled, returned, awaited, restocked, discarded, givenBack } = getTally(replay, line)
     const left = quantity - removed - cancelled - returned
-    const unshipped = requiresShipping === false ? left : quantity - removed - shipped[line]!
+    // A void could make a canceled order open again. Its units stayed credited and restocked, so none are `left`.
+    const unshipped = requiresShipping === false ? left : Math.min(left, quantity - removed - shipped[line]!)
     const toShip = (counts.toShip[line] = isOpen(replay.status) ? unshipped : 0)
     counts.atCounter[line] = Math.min(waiting[line]!, left - toShip)
     counts.withCustomer[line] = left - toShip - counts.atCounter[line]

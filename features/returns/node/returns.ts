@@ -52,9 +52,12 @@ export function findOutcome({ resolvedAt, return: request }: Withdrawal) {
   return listUnsettled(request.items).length === 0 ? 'settled' : 'closed'
 }
 
-/** Returns how many shipped units of each line were neither refunded nor exchanged. */
+/** Returns how many units of each line the customer has, and were neither refunded nor exchanged. */
 function countKept(order: OrderRecord): number[] {
-  return countReturnable(order).map((units) => (isSale(order.status) ? units : 0))
+  const { withCustomer } = countPlaces(order)
+  return countReturnable(order).map((units, line) =>
+    isSale(order.status) ? Math.min(units, withCustomer[line]!) : 0,
+  )
 }
 
 /** The kinds of events that settle a return: a refund, a credit and an exchange. */
@@ -83,8 +86,7 @@ export function countRequested(order: OrderRecord, withdrawals: readonly Withdra
  */
 export function countUnrequested(order: OrderRecord, withdrawals: readonly Withdrawal[]): number[] {
   const requested = countRequested(order, withdrawals)
-  const { withCustomer } = countPlaces(order)
-  return countKept(order).map((units, line) => Math.min(units, withCustomer[line]!) - requested[line]!)
+  return countKept(order).map((units, line) => units - requested[line]!)
 }
 
 /**

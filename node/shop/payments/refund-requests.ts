@@ -6,7 +6,7 @@ import type { EntryPosition } from '#node/core/log/commands.ts'
 import type { ApplyOutcome } from '#node/core/log/outcome.ts'
 import { failed, succeeded } from '#node/core/module.ts'
 import { applyTransition } from '#node/shop/orders/changes/apply-change.ts'
-import { checkKeeping, withCards } from '#node/shop/orders/changes/card-refunds.ts'
+import { checkOptions, withCards } from '#node/shop/orders/changes/card-refunds.ts'
 import { createEntry } from '#node/shop/orders/changes/entries.ts'
 import type { TransitionBody } from '#node/shop/orders/changes/order-change.ts'
 import {
@@ -206,7 +206,7 @@ export function applyRefundRequest(
     tables,
     order,
     { ...change, keepsClosedShares: undefined },
-    checkKeeping(tables, change) ??
+    checkOptions(tables, change) ??
       checkSettlement(tables, order, change) ??
       planGatewayRefund(change, order, currency),
   )

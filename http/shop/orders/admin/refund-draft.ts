@@ -16,7 +16,7 @@ import { sumOffset } from '#node/shop/orders/ledger/exchanges.ts'
 import { getRevision } from '#node/shop/orders/ledger/history.ts'
 import { hasHold } from '#node/shop/orders/ledger/holds.ts'
 import { getExpectedLedger, isSale } from '#node/shop/orders/ledger/ledger.ts'
-import { countReturnable } from '#node/shop/orders/ledger/places.ts'
+import { countPlaces, countReturnable } from '#node/shop/orders/ledger/places.ts'
 import { planTransition, withEntry, toEntry } from '#node/shop/orders/ledger/state-machine.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import {
@@ -119,8 +119,10 @@ function toChangeLine({ line, quantity, amount }: Credit['lines'][number]) {
 export function readRefundDraft(shop: AppContext, order: OrderRecord, typed: FormValues): RefundDraft {
   const remainder = getRemainder(order)
   const errors: Record<string, string> = {}
-  const isReturn = typed['isReturn'] === 'true' && isPartiallyShipped(order)
-  const quantities = readQuantities(isReturn ? countReturnable(order) : remainder.quantities, typed, errors)
+  const isUncollected = typed['restock'] === 'uncollected'
+  const isReturn = typed['isReturn'] === 'true' && isPartiallyShipped(order) && !isUncollected
+  const maxima = isReturn ? countReturnable(order) : remainder.quantities
+  const quantities = readQuantities(isUncollected ? countPlaces(order).atCounter : maxima, typed, errors)
   const atMost = (text: string, max: number) => t(text, { amount: shop.i18n.money(max, order.currency) })
   const readOptional = (name: string, max = Infinity, tooMuch = ''): number => {
     const amount = readMoney(shop, order, typed[name]?.trim() || '0', 0)
@@ -175,6 +177,7 @@ export function readRefundDraft(shop: AppContext, order: OrderRecord, typed: For
       shippingAmount: shippingAmount || undefined,
       alreadyCredited: alreadyCredited || undefined,
       isReturn: isReturn || undefined,
+      isUncollected: (isUncollected && sum(quantities) > 0) || undefined,
       settles: typed['settles'] || undefined,
       fee: goods.fee,
       isStoreCredit: (refund > 0 && typed['isStoreCredit'] === 'true') || undefined,

@@ -200,7 +200,7 @@ function choicesHtml(shop: AppContext, order: OrderRecord, state: FormState): Ht
   return html`<section class="box">
       <h2>${t('Items')} ${smallText(textLink(`${refundHref(order)}?all=true`, t('Select all')))}</h2>
       ${table('list amounts returns', heads, rows)}
-      ${hasShipment(order) ? restockChoice(state.typed, order) : restockCheckbox(state.typed)}
+      ${hasShipment(order) ? restockChoice(state.typed, order, shop.node.supports({ level: 5 })) : restockCheckbox(state.typed)}
       ${isPartiallyShipped(order) && typedBox(state.typed, 'isReturn', returnLabel)}
       ${hidden({ settles: state.typed['settles'] })}
       ${unassigned > 0 && typedBox(state.typed, 'alreadyCredited', assignment)}
@@ -249,7 +249,7 @@ function listRows(order: OrderRecord, { goods, extra, rounding, refund }: Refund
  */
 function describeDraft({ change }: RefundDraft, isAtGateway: boolean): string {
   if (change === null) return ''
-  const { restock: _restock, awaitsReturn: _awaitsReturn, ...money } = change
+  const { restock: _restock, awaitsReturn: _awaitsReturn, isUncollected: _isUncollected, ...money } = change
   return computeCommandId('draft', [money, isAtGateway])
 }
 

@@ -18,12 +18,16 @@ import { restockCheckbox, stepForm, unitsInput } from './components.ts'
  * Renders the question of what has become of the shipped items in a refund or an exchange. The default is
  * that the customer still has them, so that no unit is for sale before staff have seen it. A pickup that
  * nobody has collected is still in the store, so it is restocked like an order that has not shipped.
+ * @param offersCounter Whether staff can say that the items are those which still wait for their pickup.
  */
-export function restockChoice(typed: FormValues, order: OrderRecord): Html {
+export function restockChoice(typed: FormValues, order: OrderRecord, offersCounter = false): Html {
   const isMixed = isPartlyCollected(order)
   if (order.awaitsPickup && !isMixed) return restockCheckbox(typed)
   const choices = [
     ['', isMixed ? t('Wait if any were collected, or else restock') : t('Wait for them to come back')],
+    ...(isMixed && offersCounter
+      ? [['uncollected', t('They were not collected. Restock them')] as const]
+      : []),
     ['true', t('They are here. Restock them now')],
     ['false', t('Don’t wait, and don’t restock')],
   ] as const
@@ -36,7 +40,7 @@ export function readRestock(
   order: OrderRecord,
   selected: readonly LineUnits[],
 ): boolean | undefined {
-  if (restock) return restock === 'true'
+  if (restock) return restock === 'true' || restock === 'uncollected'
   if (!isPartlyCollected(order)) return undefined
   const { withCustomer } = countPlaces(order)
   return selected.every(({ line }) => withCustomer[line] === 0) || undefined

@@ -39,9 +39,11 @@ import { requestedUnits } from '#http/shop/orders/slots.ts'
 import { isInReview, hasHold } from '#node/shop/orders/ledger/holds.ts'
 import { isOpenStatus, isSale, getAmountDue } from '#node/shop/orders/ledger/ledger.ts'
 import { canReopen, getDeadline } from '#node/shop/orders/ledger/lifecycle.ts'
+import { countPlaces } from '#node/shop/orders/ledger/places.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { getAmountToCollect } from '#node/shop/orders/shipments/cash-on-delivery.ts'
 import {
+  pickLines,
   listPreorderedDownloads,
   countUnshipped,
   hasParcel,
@@ -57,6 +59,7 @@ import {
   planShipment,
 } from '#node/shop/orders/shipments/shipment-rules.ts'
 import {
+  toLineUnits,
   countShipped,
   hasShipment,
   listShipments,
@@ -304,7 +307,12 @@ export function pickupCard({ shop, staff }: AdminVisit, order: OrderRecord): Htm
   const due = getAmountDue(order)
   const amount = shop.i18n.money(due, order.currency)
   const button = html`<button formaction="${orderHref(order.id)}/collect">${t('Mark as collected')}</button>`
+  const lines = pickLines(order, toLineUnits(countPlaces(order).atCounter))
   return section(t('Ready for pickup'), [
+    itemList(
+      lines.map(({ quantity, title }) => `${quantity} × ${title}`),
+      'plain-list',
+    ),
     due === 0
       ? ''
       : warningNotice(t('{amount} is due. Take the payment before you hand over the goods.', { amount })),

@@ -87,6 +87,12 @@ const goodsFields = {
     .boolean()
     .optional()
     .describe('The shipped units among `lines` have yet to come back. See `awaitedReturns`'),
+  isUncollected: z
+    .literal(true)
+    .optional()
+    .describe(
+      'For a partly collected pickup: `lines` are still at the counter. Otherwise collected units come first',
+    ),
   isReturn: z
     .boolean()
     .optional()

@@ -1,5 +1,6 @@
 /** Storefront components that display an order. */
 
+import { isEqual } from 'es-toolkit/predicate'
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import type { Read } from '#http/core/routes/response-schemas.ts'
@@ -47,6 +48,7 @@ import { listCardTransfers, sumCardPayments, sumCards } from '#node/shop/orders/
 import { hasHold, isInReview } from '#node/shop/orders/ledger/holds.ts'
 import { getCashLedger, isOpenStatus, isSale, isUnpaid } from '#node/shop/orders/ledger/ledger.ts'
 import { isExpired } from '#node/shop/orders/ledger/lifecycle.ts'
+import { countPlaces } from '#node/shop/orders/ledger/places.ts'
 import { getOrderAtRevision } from '#node/shop/orders/ledger/state-machine.ts'
 import type { OrderRecord, OrderLine } from '#node/shop/orders/order.ts'
 import {
@@ -352,7 +354,10 @@ function listGone(i18n: I18n, order: OrderRecord, event: HistoryEvent): string[]
   // them back yet.
   if (kind === 'exchanged') return [formatCredited(order, index)]
   const before = getOrderAtRevision(order, index)
-  const key = isOpenStatus(before.status) && !('isReturn' in event) ? 'order.removed' : 'order.returned'
+  const after = getOrderAtRevision(order, index + 1)
+  const hasLeft = !isEqual(countPlaces(before).withCustomer, countPlaces(after).withCustomer)
+  const isReturned = isPickup(order) ? hasLeft : !isOpenStatus(before.status) || 'isReturn' in event
+  const key = isReturned ? 'order.returned' : 'order.removed'
   const gifts = listUnsentGifts(order, index)
   const describe = (units: typeof gifts, text: typeof key | 'order.toReturn'): string[] =>
     pickLines(before, units).map(

@@ -7,10 +7,17 @@ import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { metadataHtml } from '#http/shop/carts/metadata.ts'
 import { trackingLinks } from '#http/shop/orders/carriers.ts'
+import { countPlaces, countReturnable } from '#node/shop/orders/ledger/places.ts'
 import { withLineMetadata } from '#node/shop/orders/metadata.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { isPickup, listUnshippedLines, pickLines } from '#node/shop/orders/shipments/fulfillment.ts'
-import { listContents, listShipments, type Shipment } from '#node/shop/orders/shipments/shipments.ts'
+import {
+  listContents,
+  listShipments,
+  sumByLine,
+  toLineUnits,
+  type Shipment,
+} from '#node/shop/orders/shipments/shipments.ts'
 
 /** Renders a shipment's carrier and tracking numbers for the shopper. */
 function trackingHtml(i18n: I18n, shipment: Shipment): Html | '' {
@@ -21,6 +28,28 @@ function trackingHtml(i18n: I18n, shipment: Shipment): Html | '' {
     ${carrier !== undefined && i18n.t('shipment.carrier', { carrier })}
     ${numbers.length > 0 && i18n.write('shipment.tracking', { number: html`${numbers}` })}
   </p>`
+}
+
+/** Returns the shipments without the units that were credited while they waited for their pickup. */
+function omitCredited(order: OrderRecord, shipments: readonly Shipment[]): readonly Shipment[] {
+  if (!isPickup(order)) return shipments
+  const { atCounter } = countPlaces(order)
+  const collected = sumByLine(
+    order,
+    shipments.flatMap(({ collectedAt, lines }) => (collectedAt ? lines : [])),
+  )
+  // The pickups of 1.0.0-rc.5 are with the customer, although nobody has marked them as collected.
+  const left = countReturnable(order).map((units, line) =>
+    Math.max(atCounter[line]!, units - collected[line]!),
+  )
+  return shipments.flatMap((shipment) => {
+    if (shipment.collectedAt) return shipment
+    const lines = toLineUnits(
+      sumByLine(order, shipment.lines).map((units, line) => Math.min(units, left[line]!)),
+    )
+    for (const { line, quantity } of lines) left[line]! -= quantity
+    return lines.length === 0 ? [] : { ...shipment, lines }
+  })
 }
 
 /**
@@ -40,7 +69,7 @@ export function shipmentsHtml(shop: AppContext, order: OrderRecord): Html | '' {
         lines.map((line) => html`${line.quantity} × ${line.title}${metadataHtml(shop, line)}`),
         'plain-list',
       )}`
-  const sent = shipments.map((shipment) =>
+  const sent = omitCredited(order, shipments).map((shipment) =>
     part(
       shipment.collectedAt
         ? i18n.labeled(i18n.t('order.collected'), i18n.day(shipment.collectedAt))

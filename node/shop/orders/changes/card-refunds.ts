@@ -4,9 +4,14 @@ import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import type { OrderChange, Plan, Rejection } from './order-change.ts'
 
-/** Refuses to keep the shares of closed cards until every node can store that they were kept. */
-export function checkKeeping(tables: OrderRows, { keepsClosedShares }: OrderChange): Rejection | null {
-  if (!keepsClosedShares || tables.supports({ level: 5 })) return null
+/** Refuses the options of a refund or a credit that not every node can store yet. */
+export function checkOptions(
+  tables: OrderRows,
+  { keepsClosedShares, isUncollected }: OrderChange,
+): Rejection | null {
+  if (!(keepsClosedShares ?? isUncollected) || tables.supports({ level: 5 })) return null
+  if (isUncollected)
+    return { problem: 'this can be saved only after the upgrade is finalized', path: 'isUncollected' }
   return {
     problem: 'a closed card’s share can be kept once the upgrade is finalized',
     path: 'keepsClosedShares',
@@ -32,7 +37,7 @@ export function withCards(
 ): Plan | Rejection {
   const { to, isStoreCredit, keepsClosedShares } = change
   if ('problem' in plan) return plan
-  const refusal = checkKeeping(tables, change)
+  const refusal = checkOptions(tables, change)
   if (refusal !== null) return refusal
   const hooks = tables.orders.giftCards
   // Store credit for a disputed payment could pay the customer twice, and store credit for a gift card would

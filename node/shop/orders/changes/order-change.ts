@@ -102,6 +102,8 @@ export const transitionBody = z.object({
    * Whether `lines` come back from a shipment. Otherwise the units that have yet to ship are credited first.
    */
   isReturn: z.boolean().optional(),
+  /** For `refunded` and `credited`: `lines` are ready for pickup, and the customer keeps what was collected. */
+  isUncollected: z.literal(true).optional(),
   /**
    * For `refunded` and `credited`: the id of the return request that the units settle first. By default, that is the
    * oldest which asks for them.

@@ -41,10 +41,11 @@ function overship(counts: Counts, units: readonly LineUnits[] = [], sign = 1): v
 
 function credit(counts: Counts, lines: OrderLine[], entry: EntryFields): void {
   const awaited = sumByLine({ lines }, entry.awaited ?? [])
-  const shipped = ['withCustomer', 'atCounter'] as const
+  const shipped: Place[] = entry.isUncollected ? ['atCounter', 'withCustomer'] : ['withCustomer', 'atCounter']
+  const isShipped = entry.isReturn ?? entry.isUncollected
   for (const [line, named] of sumByLine({ lines }, entry.credit!.lines).entries()) {
     // A return also credits a gift that has not shipped, which therefore does not come back.
-    const removed = entry.isReturn && !lines[line]!.isGift ? 0 : Math.min(named, counts.toShip[line]!)
+    const removed = isShipped && !lines[line]!.isGift ? 0 : Math.min(named, counts.toShip[line]!)
     drop(counts, { line, quantity: removed }, lines[line]!, entry, 'removed')
     move(counts, { line, quantity: awaited[line]! }, shipped, 'awaited')
     move(

@@ -32,6 +32,8 @@ const crediting = {
   restock,
   /** Set if the credited units come back from a shipment. Otherwise those that have yet to ship come first. */
   isReturn: flag,
+  /** Set if the credited units come off the counter of a pickup. */
+  isUncollected: flag,
   /** The credited units that the customer has yet to send back. */
   awaited: unitsSchema.optional(),
   /** The return requests that the entry settles. Below feature level 5, only the request stored that. */

@@ -104,6 +104,7 @@ export function publishHistory(order: LedgerOrder): PublishedEntry[] {
       request: _request,
       reverses: _reverses,
       replacesLines: _replacesLines,
+      isUncollected: _isUncollected,
       ...rest
     }: EntryFields = entry
     const result = { ...publishKind(entry), ...rest } as PublishedEntry

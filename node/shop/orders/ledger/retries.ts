@@ -28,6 +28,7 @@ function isSamePlan(plan: EntryFields, recorded: EntryFields): boolean {
     'lines',
     'overshipped',
     'isReturn',
+    'isUncollected',
     'awaited',
     'returned',
     'returnOf',

@@ -13,7 +13,7 @@ import type { OrderItems, OrderStatus } from '#node/shop/orders/parts.ts'
 import { omitPersonalData } from '#node/shop/orders/personal-data.ts'
 import { awaitsPickup, isPickup } from '#node/shop/orders/shipments/fulfillment.ts'
 import { planReturn, withAwaited } from '#node/shop/orders/shipments/returns.ts'
-import { checkReturn, planShipment } from '#node/shop/orders/shipments/shipment-rules.ts'
+import { checkReturn, checkUncollected, planShipment } from '#node/shop/orders/shipments/shipment-rules.ts'
 import { hasShipment, sumByLine } from '#node/shop/orders/shipments/shipments.ts'
 import {
   computeCredit,
@@ -441,6 +441,7 @@ function planCrediting(change: OrderChange, order: OrderRecord): Plan | Rejectio
     return { problem: 'items that are still awaited can’t be restocked', path: 'restock' }
   const money = to === 'credited' ? planCredit(change, order) : planRefund(change, order)
   if ('problem' in money) return money
+  if (change.isUncollected) return checkUncollected(change, order) ?? { ...money, isUncollected: true }
   const plan: Plan = isReturn(change, order) ? { ...money, isReturn: true } : money
   return awaitsReturn ? withAwaited(order, plan) : plan
 }

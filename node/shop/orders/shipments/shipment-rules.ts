@@ -132,7 +132,11 @@ function planCancellation(change: OrderChange, order: OrderRecord): Plan | Rejec
   // order has deleted the address.
   if (findErasure(order) === 'done')
     return { problem: 'the order has no contact, or it was erased, so it could not ship again' }
-  const returnable = countReturnable(order)
+  // The units at the counter can't stand in for collected ones, or the reverse.
+  const { atCounter, withCustomer } = countPlaces(order)
+  const isMixed = listShipments(order).some(({ collectedAt }) => !collectedAt !== !shipment.collectedAt)
+  const own = shipment.collectedAt ? withCustomer : atCounter
+  const returnable = isMixed ? own : countReturnable(order)
   return shipment.lines.every(({ line, quantity }) => quantity <= returnable[line]!)
     ? { shipment: shipment.number }
     : { problem: 'items of this shipment were returned or refunded, so it can’t be canceled' }
@@ -203,6 +207,16 @@ export function withTracking(order: OrderRecord, given: Tracking = {}): OrderRec
   const { tracking: { [number]: _before, ...others } = {}, ...rest } = order
   const tracking = Object.keys(given).length === 0 ? others : { ...others, [number]: given }
   return Object.keys(tracking).length === 0 ? rest : { ...rest, tracking }
+}
+
+/** Rejects a credit that can't take its units off the counter of a pickup. Returns null otherwise. */
+export function checkUncollected(change: OrderChange, order: OrderRecord): Rejection | null {
+  const { lines = [], isReturn, awaitsReturn } = change
+  if (isReturn || awaitsReturn)
+    return { problem: 'items that were not collected can’t come back', path: 'isUncollected' }
+  return checkUnits(lines, countPlaces(order).atCounter, (max, line) =>
+    withValues('at most {max} of line {line} are ready for pickup', { max, line }),
+  )
 }
 
 /** Rejects a return of more units than have shipped and not been returned yet. Returns null otherwise. */

@@ -1,6 +1,7 @@
 /** A return claims only units that the customer has, and none that wait at the counter. */
 
 import { expect, test } from 'vitest'
+import { countPlaces } from '#node/shop/orders/ledger/places.ts'
 import { shippingRate } from '#test/fixtures/checkout.ts'
 import { LedgerShop } from '#test/fixtures/ledger-shop.ts'
 import { orderId } from '#test/fixtures/stores.ts'
@@ -45,4 +46,33 @@ test('an open return keeps the collected shipment from being canceled, but not t
   expect(() => cancel(1)).toThrow('the customer has asked to return')
   cancel(2)
   expect(shop.get(order).status).toBe('paid')
+})
+
+test('a refund of the unit at the counter settles no return, and its shipment can’t be canceled', () => {
+  const { shop, order, request } = collectOneOfTwo()
+  const refund = { to: 'refunded', lines, restock: true, isUncollected: true } as const
+  request()
+  shop.change(order, refund)
+  expect(countPlaces(shop.get(order))).toMatchObject({ atCounter: [0], withCustomer: [1], restocked: [1] })
+  expect(shop.voter.shop.orders.returns!.isOpen(order, id)).toBe(true)
+  expect(() => shop.change(order, refund)).toThrow('at most 0 of line 0 are ready for pickup')
+  expect(() => shop.change(order, { to: 'shipment-cancelled', shipmentNumber: 2 })).toThrow(
+    'were returned or refunded',
+  )
+})
+
+test('after the collected unit is refunded, only the shipment at the counter can be canceled', () => {
+  const { shop, order } = collectOneOfTwo()
+  const cancel = (shipmentNumber: number) => shop.change(order, { to: 'shipment-cancelled', shipmentNumber })
+  shop.change(order, { to: 'refunded', lines, restock: true })
+  expect(() => cancel(1)).toThrow('were returned or refunded')
+  expect(countPlaces(shop.get(cancel(2))).toShip).toEqual([1])
+})
+
+test('until the upgrade is finalized, a credit can’t name the unit at the counter', () => {
+  const { shop, order } = collectOneOfTwo()
+  const rows = shop.voter.shop
+  rows.setClusterLevel({ ...rows.clusterLevel()!, level: 4 })
+  for (const to of ['refunded', 'credited'] as const)
+    expect(() => shop.change(order, { to, lines, isUncollected: true })).toThrow('upgrade is finalized')
 })

@@ -1,6 +1,7 @@
 /** A pickup is made ready and then collected, and stays apart from the parcels. */
 
 import { describe, expect, test } from 'vitest'
+import { countPlaces } from '#node/shop/orders/ledger/places.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { configure, shippingRate } from '#test/fixtures/checkout.ts'
 import { asAdmin, fetchFrom } from '#test/fixtures/shop.ts'
@@ -135,6 +136,33 @@ describe('a refund with the form’s defaults', () => {
     expect(await refund(1)).toEqual({ stock: 5, isAwaited: false })
     expect(await refund(0)).toEqual({ stock: 4, isAwaited: true })
   })
+})
+
+test('staff refund the unit at the counter of a partly collected line, and no page offers it any longer', async () => {
+  const { app, place, ready, collect } = await start()
+  const pickup = await place(store)
+  await app.node.orders.change(pickup.id, { to: 'paid', reference: 'paid' })
+  await ready(pickup, 1)
+  await collect(pickup)
+  await ready(pickup, 1, 'second')
+  const clerk = await AdminClient.at(app)
+  const page = `/admin/orders/${pickup.id}`
+  expect((await clerk.get(page)).text).toMatch(/Ready for pickup<\/h2>\s*<ul[^>]*>\s*<li>1 × /)
+  const { text } = await clerk.get(`${page}/refund`)
+  expect(text).toContain('They were not collected')
+  const form = { ...readFormFields(text, 'refund'), 'quantity-0': '1', restock: 'uncollected' }
+  const confirm = /name="confirm" value="(.*?)"/.exec((await clerk.post(`${page}/refund`, form)).text)![1]!
+  for (const _click of [1, 2])
+    expect((await clerk.post(`${page}/refund`, { ...form, confirm, reference: 'back' })).status).toBe(303)
+  const { order: refunded } = await app.node.orders.get(pickup.id)
+  expect(countPlaces(refunded)).toMatchObject({ atCounter: [0], withCustomer: [1], restocked: [1] })
+
+  const link = /\/orders\/\S+token=\S+/.exec((await readMails(app)).at(-1)!.text)![0]
+  const shopper = await AdminClient.at(app)
+  const opened = await shopper.get(link)
+  const shown = opened.status === 200 ? opened : await shopper.get(opened.headers.get('location')!)
+  expect(shown.text).toContain('1 removed')
+  expect(shown.text).not.toContain('Ready for pickup since')
 })
 
 test('the pick list has each store’s pickups after the parcels', async () => {

@@ -3,7 +3,7 @@
 import { sumBy } from 'es-toolkit/math'
 import type { z } from 'zod'
 import type { EntryKind } from '#node/shop/orders/ledger/entry.ts'
-import { getLatest } from '#node/shop/orders/ledger/events.ts'
+import { getLatest, listEvents } from '#node/shop/orders/ledger/events.ts'
 import { isCardPurchase } from '#node/shop/orders/ledger/gift-cards.ts'
 import { isSale } from '#node/shop/orders/ledger/ledger.ts'
 import { countPlaces, countReturnable } from '#node/shop/orders/ledger/places.ts'
@@ -105,11 +105,13 @@ export function countOffered(
     left: sumByLine(order, one.lines),
   }))
   const listRunning = (atMs: number) => shipments.filter(({ endMs }) => atMs <= endMs)
+  // Stored returns may name the cancellation of a shipment, which has credited nothing.
+  const isCredit = ({ entry }: { entry: number }) => listEvents(order)[entry]?.kind !== 'shipment-cancelled'
   // Take each return's units from the oldest shipments whose periods were running when it was requested. A closed
   // return has only its settled units.
   for (const one of withdrawals)
     for (const { line, quantity, credits } of one.return?.items ?? []) {
-      let units = one.resolvedAt ? sumBy(credits, (credit) => credit.quantity) : quantity
+      let units = one.resolvedAt ? sumBy(credits.filter(isCredit), (credit) => credit.quantity) : quantity
       // oxlint-disable-next-line no-restricted-globals -- This reads no clock.
       for (const { left } of listRunning(Date.parse(one.receivedAt))) {
         const taken = Math.min(units, left[line]!)

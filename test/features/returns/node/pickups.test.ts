@@ -1,6 +1,9 @@
 /** A return claims only units that the customer has, and none that wait at the counter. */
 
 import { expect, test } from 'vitest'
+import { countOffered } from '#features/returns/node/returns.ts'
+import type { WithdrawalRows } from '#features/returns/node/withdrawals-table.ts'
+import { getRevision } from '#node/shop/orders/ledger/history.ts'
 import { countPlaces } from '#node/shop/orders/ledger/places.ts'
 import { shippingRate } from '#test/fixtures/checkout.ts'
 import { LedgerShop } from '#test/fixtures/ledger-shop.ts'
@@ -75,4 +78,17 @@ test('until the upgrade is finalized, a credit can’t name the unit at the coun
   rows.setClusterLevel({ ...rows.clusterLevel()!, level: 4 })
   for (const to of ['refunded', 'credited'] as const)
     expect(() => shop.change(order, { to, lines, isUncollected: true })).toThrow('upgrade is finalized')
+})
+
+test('a unit can be requested again if an earlier release has taken a canceled shipment for its refund', () => {
+  const { shop, order, request } = collectOneOfTwo()
+  request()
+  const stored = (shop.voter.shop as unknown as WithdrawalRows).withdrawals.get(id)!
+  shop.run({ kind: 'withdrawal.update', id, isResolved: true, periodDays: 14 })
+  const entry = getRevision(shop.get(order))
+  shop.change(order, { to: 'shipment-cancelled', shipmentNumber: 1 }, 'shipped')
+  shop.run({ kind: 'order.collect', order })
+  const items = stored.return!.items.map((item) => ({ ...item, credits: [{ entry, quantity: 1 }] }))
+  const completed = { ...stored, resolvedAt: stored.receivedAt, return: { items } }
+  expect(countOffered(shop.get(order), [completed], 30, Date.parse(stored.receivedAt))).toEqual([2])
 })

@@ -22,7 +22,7 @@ import { restockCheckbox, stepForm, unitsInput } from './components.ts'
  */
 export function restockChoice(typed: FormValues, order: OrderRecord, offersCounter = false): Html {
   const isMixed = isPartlyCollected(order)
-  if (order.awaitsPickup && !isMixed) return restockCheckbox(typed)
+  if (countPlaces(order).atCounter.some(Boolean) && !isMixed) return restockCheckbox(typed)
   const choices = [
     ['', isMixed ? t('Wait if any were collected, or else restock') : t('Wait for them to come back')],
     ...(isMixed && offersCounter

@@ -156,9 +156,9 @@ function hasCollectedUnits(order: OrderRecord): boolean {
   return countPlaces(order).withCustomer.some((units, line) => units > 0 && isPhysical(order.lines[line]!))
 }
 
-/** Returns whether the customer has collected goods, and others are ready for pickup. */
+/** Returns whether the customer has collected goods, and others are at the counter. */
 export function isPartlyCollected(order: OrderRecord): boolean {
-  return awaitsPickup(order) && hasCollectedUnits(order)
+  return countPlaces(order).atCounter.some(Boolean) && hasCollectedUnits(order)
 }
 
 /** Returns whether an order has a parcel that goes to its address. */

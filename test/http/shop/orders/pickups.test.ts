@@ -117,7 +117,10 @@ describe('a refund with the form’s defaults', () => {
       const stock = app.host.stores.shop.stock.get(order.lines[line]!.variant)!.quantity
       return { stock, isAwaited: order.awaitsReturn === true }
     }
-    return { ready, collect: () => collect(pickup), refund }
+    const refundAmount = () =>
+      app.node.orders.change(id, { to: 'refunded', reference: 'all', amount: pickup.total })
+    const showForm = async () => (await clerk.get(`/admin/orders/${id}/refund?assign=true`)).text
+    return { ready, collect: () => collect(pickup), refund, refundAmount, showForm }
   }
 
   test('restocks a pickup that is ready in part or in full, and awaits no return', async () => {
@@ -126,6 +129,13 @@ describe('a refund with the form’s defaults', () => {
       for (const line of readyLines) await ready(line)
       for (const line of [0, 1]) expect(await refund(line)).toEqual({ stock: 5, isAwaited: false })
     }
+  })
+
+  test('offers to restock a pickup that was refunded as a plain amount', async () => {
+    const { ready, refundAmount, showForm } = await startPaid()
+    for (const line of [0, 1]) await ready(line)
+    expect((await refundAmount()).status).toBe('refunded')
+    expect(readFormFields(await showForm(), 'refund')['restock']).toBe('true')
   })
 
   test('restocks the item at the counter, and awaits the item that was collected', async () => {

@@ -144,9 +144,13 @@ test('in random order histories with a gift, no exchange drops the gift, and the
       const isEarly = step < 15
       const event = story.draw(
         isEarly
-          ? ['pay', 'ship', 'exchange', 'undoExchange']
+          ? ['pay', 'ship', 'ship', 'ship', 'exchange', 'exchange', 'undoExchange']
           : [...moneyEvents, ...goodsEvents, ...otherEvents],
       )
+      // Only an unshipped gift can move to an exchange, so ship no gift at first.
+      const { command } = event.plan ?? {}
+      const shipped = command?.kind === 'order.transition' ? (command.lines ?? []) : []
+      if (isEarly && shipped.some(({ line }) => shop.get(event.order).lines[line]!.isGift)) continue
       const before = listOwing()
       story.apply(event)
       const where = `seed ${run}, step ${step}`

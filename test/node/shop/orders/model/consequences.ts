@@ -10,7 +10,7 @@ import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { isPickup } from '#node/shop/orders/shipments/fulfillment.ts'
 import { bookShares } from './card-books.ts'
 import type { ModelOrder } from './model-order.ts'
-import { downloads } from './price-list.ts'
+import { downloads, gift } from './price-list.ts'
 import type { Stage } from './stage.ts'
 import { demand, demandEqual } from './violation.ts'
 
@@ -28,6 +28,12 @@ export function getDebt(order: OrderRecord, model: ModelOrder): number {
 function followEvent({ books }: Stage, model: ModelOrder, event: HistoryEvent): void {
   if ('voids' in event && event.voids && 'credit' in event.voids)
     model.voidCredit(event.voids.index, event.voids.credit!.total)
+  // A gift that has moved to an exchange and back is credited where it would ship a second time.
+  if (event.kind === 'credited' && !model.credits.has(event.index) && model.lines.has(gift)) {
+    const owners = model.family.filter(({ lines, isCancelled }) => lines.has(gift) && !isCancelled)
+    demand('places', owners.length > 1, 'the only gift was credited')
+    model.creditUnit(gift, event.index, 'kept', false)
+  }
   if (event.by !== 'system') return
   if (event.kind === 'refunded' && event.giftCards) {
     model.held -= event.amount

@@ -84,7 +84,10 @@ const errors: Record<Invariant, Record<string, () => void>> = {
   cards: {
     'a voided refund stays on its card': () =>
       mutate(GiftCardTable.prototype, 'move', (original, card, movement) =>
-        original(card, movement.reason === 'voided' ? { ...movement, amount: 0 } : movement),
+        original(
+          movement.reason === 'voided' ? { ...card, balance: card.balance - movement.amount } : card,
+          movement,
+        ),
       ),
   },
   facts: {

@@ -7,7 +7,7 @@ import { command, failed, succeeded } from '#node/core/module.ts'
 import { isFurther } from '#node/shop/currency/conversion.ts'
 import { auditOrder, watchOrder } from '#node/shop/orders/audit.ts'
 import { createEntry } from '#node/shop/orders/changes/entries.ts'
-import { transitionBody } from '#node/shop/orders/changes/order-change.ts'
+import { transitionBody, type Plan } from '#node/shop/orders/changes/order-change.ts'
 import { noSuchOrder, reject, checkRevision, type Changed } from '#node/shop/orders/changes/outcome.ts'
 import { findReissueProblem, reissueInvoice } from '#node/shop/orders/changes/reissue.ts'
 import {
@@ -185,8 +185,15 @@ function payByReturn(
   const exchange = { order: order.id, number: order.number! }
   const { restock, settles } = draft.exchange!
   // Unless staff say what has become of the returned items, the customer still has them.
-  const { awaited } = restock === undefined ? withAwaited(first, { credit, isReturn }) : {}
-  const goods = { ...entry, credit: credit!, restock, isReturn, awaited, exchange }
+  const fate: Plan = restock === undefined ? withAwaited(first, { credit, isReturn }) : { restock }
+  const goods = {
+    ...entry,
+    credit: credit!,
+    restock: fate.restock,
+    isReturn,
+    awaited: fate.awaited,
+    exchange,
+  }
   const { read } = tables.orders
   const withReturn = (amount: number): OrderRecord => {
     const before = withRepricing(read(first.id), repriced, position.atMs)

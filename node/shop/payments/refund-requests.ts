@@ -164,7 +164,7 @@ function repeatRequest(
   const plan = planGatewayRefund({ ...body, to: 'refunded' }, getOrderAtRevision(order, index), currency)
   const total = refunds.find(({ request }) => request?.entry === index)?.request?.total
   const isSame =
-    !('problem' in plan) && isRetryOfRequest({ ...plan, restock: body.restock }, order, index, total)
+    !('problem' in plan) && isRetryOfRequest({ restock: body.restock, ...plan }, order, index, total)
   if (isSame) return succeeded(omitPersonalData(order))
   const problem = 'this reference is already used for another amount or other items'
   return reject({ problem, path: 'reference' }, order)

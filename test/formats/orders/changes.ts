@@ -156,6 +156,15 @@ export const intendedChanges: readonly Change[] = [
     }),
   },
   {
+    name: 'an ended order that a void has made open again has nothing to ship, because all of it is credited',
+    paths: /^orders\/o\w+$/,
+    isRare: true,
+    apply: (order: { lines: (Line & { quantity: number; returned: number })[] }) => ({
+      ...order,
+      lines: order.lines.map((line) => (line.returned === line.quantity ? { ...line, unshipped: 0 } : line)),
+    }),
+  },
+  {
     name: 'a return that has ended has an `outcome`',
     paths: /^(withdrawals|events)\?/,
     apply: (items: (Withdrawal & { data?: { withdrawal?: Withdrawal } })[]) =>

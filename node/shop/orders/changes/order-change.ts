@@ -162,10 +162,7 @@ export type OrderChange = Omit<TransitionBody, 'order' | 'user'>
  * What a transition adds to its history entry: the amounts and units. It has a `kind` only if the entry's kind
  * differs from the change's `to`.
  */
-export type Plan = Omit<
-  EntryFields,
-  'at' | 'by' | 'name' | 'reference' | 'restock' | 'settles' | 'claim' | 'effects'
->
+export type Plan = Omit<EntryFields, 'at' | 'by' | 'name' | 'reference' | 'settles' | 'claim' | 'effects'>
 /**
  * Why a transition is not allowed. `path` names the field at fault, and `max` its limit, in units or minor
  * units.

@@ -13,7 +13,7 @@ import type { Quote } from '#node/shop/quotes/quote.ts'
 import { computeTotals } from '#node/shop/quotes/totals.ts'
 import { getCredit, listEvents, listEventsOf } from './events.ts'
 import type { HasHistory, LedgerOrder } from './history.ts'
-import { findAbort, findFirstCurrent, findCancellation } from './ledger.ts'
+import { findAbort, findFirstCurrent } from './ledger.ts'
 
 /**
  * Returns a placed order's quote. An order without tax, shipping and discount code stores none, so its quote
@@ -56,7 +56,7 @@ export function getEditedTotal(order: LedgerOrder): number {
  */
 export function listCredits(order: LedgerOrder): Credit[] {
   const credits = listStoredCredits(order)
-  const abort = findAbort(order) ?? findCancellation(order)
+  const abort = findAbort(order)
   if (abort === undefined) return credits
   const quote = getQuote(order)
   const earlier = listStoredCredits(order, abort.index + 1)

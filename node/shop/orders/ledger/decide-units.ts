@@ -7,7 +7,7 @@ import { addUnits, createCounts, type Counts, type Effects, type Place } from '.
 import type { EntryFields, EntryOf, HistoryEntry } from './entry.ts'
 import { listEventsOf } from './events.ts'
 import { listEntries, type LedgerOrder } from './history.ts'
-import { findAbort, isOpenStatus } from './ledger.ts'
+import { isOpenStatus, findEnd } from './ledger.ts'
 import { addUpUnits } from './places.ts'
 
 /**
@@ -149,8 +149,8 @@ export function followStatus(
   entry: EntryFields,
   status: OrderStatus,
 ): void {
-  const abort = findAbort(order)
-  if (abort && isOpenStatus(status)) addUnits(counts, pickAbort(listEntries(order)[abort.index]!.effects), -1)
+  const end = findEnd(order)
+  if (end && isOpenStatus(status)) addUnits(counts, pickAbort(listEntries(order)[end.index]!.effects), -1)
   for (const [line, item] of lines.entries()) {
     const unshipped = { line, quantity: counts.toShip[line]! }
     if (status === 'shipped') move(counts, unshipped, ['toShip'], 'withCustomer')

@@ -4,6 +4,7 @@
  * balance −$30, and the refund brings it back to 0.
  */
 
+import { sum } from 'es-toolkit/math'
 import type { OrderPayment } from '#node/shop/orders/order.ts'
 import type { OrderStatus } from '#node/shop/orders/parts.ts'
 import { addMoney, createSums } from './effects.ts'
@@ -117,10 +118,16 @@ export function findEnd(order: LedgerOrder): Step | undefined {
   return last && !isSale(getLedger(order).status) ? last : undefined
 }
 
-/** Like `findEnd`, but only if the order had not fully shipped. Such an end credits all that remained. */
+/**
+ * Returns the step that has canceled or refunded an order before it fully shipped, and so has credited all that
+ * remained. It counts for as long as the order is no sale, or has units that it has canceled.
+ */
 export function findAbort(order: LedgerOrder): Step | undefined {
-  const end = findEnd(order)
-  return end && isOpenStatus(end.before) ? end : undefined
+  const step = listSteps(order).findLast(({ before, status }) => isAborted(before, status))
+  if (step === undefined || step === findEnd(order)) return step
+  return sum(listEntries(order).flatMap(({ effects }) => effects?.units?.cancelled ?? [])) > 0
+    ? step
+    : undefined
 }
 
 /** Returns the event that has canceled an order, or by which it has expired, unless the order was reopened since. */

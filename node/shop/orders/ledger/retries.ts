@@ -61,7 +61,8 @@ export function isRetryOf(
   isErased: boolean,
 ): boolean {
   const entry: EntryFields = listEntries(order)[index]!
-  if (change.restock !== entry.restock) return false
+  // Units that were to be awaited are restocked instead if they never left the counter.
+  if (change.restock !== entry.restock && !(change.awaitsReturn && entry.restock)) return false
   if (change.to === 'refunded' && !hasSameRoute(change, entry)) return false
   if (!hasSameTracking(change, order, index, isErased)) return false
   if (change.to === 'voided') return change.entry === entry.voids
@@ -79,12 +80,7 @@ export function isRetryOf(
  * Returns whether a refund through a gateway asks for just what the request at `index` has done.
  * @param total The amount of that request. Its entry has only the part that the gateway sends.
  */
-export function isRetryOfRequest(
-  plan: Plan & Pick<OrderChange, 'restock'>,
-  order: OrderRecord,
-  index: number,
-  total = 0,
-): boolean {
+export function isRetryOfRequest(plan: Plan, order: OrderRecord, index: number, total = 0): boolean {
   const entry: EntryFields = listEntries(order)[index]!
   return plan.restock === entry.restock && isSamePlan(plan, { ...entry, amount: total })
 }

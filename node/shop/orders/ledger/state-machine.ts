@@ -443,7 +443,7 @@ function planCrediting(change: OrderChange, order: OrderRecord): Plan | Rejectio
   if ('problem' in money) return money
   if (change.isUncollected) return checkUncollected(change, order) ?? { ...money, isUncollected: true }
   const plan: Plan = isReturn(change, order) ? { ...money, isReturn: true } : money
-  return awaitsReturn ? withAwaited(order, plan) : plan
+  return awaitsReturn ? withAwaited(order, { ...plan, ...omitUndefined({ restock }) }) : plan
 }
 
 /** Returns the amount and credit of a transition, or why it is not allowed. */

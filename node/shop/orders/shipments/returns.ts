@@ -12,7 +12,7 @@ import {
 import { withCredit } from '#node/shop/orders/ledger/current.ts'
 import { listEventsOf, listEvents } from '#node/shop/orders/ledger/events.ts'
 import type { LedgerOrder } from '#node/shop/orders/ledger/history.ts'
-import { countReturnable } from '#node/shop/orders/ledger/places.ts'
+import { countReturnable, countPlaces } from '#node/shop/orders/ledger/places.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { sumByLine, toLineUnits } from './shipments.ts'
 
@@ -38,12 +38,16 @@ export function listAwaitedReturns(order: LedgerOrder) {
 
 /**
  * Adds the `awaited` units to the plan of a credit, and returns that plan. Those are the credited units that
- * have left in a shipment.
+ * have left in a shipment. If all of them are still at the counter, the plan restocks them instead.
  */
 export function withAwaited(order: OrderRecord, plan: Plan): Plan {
-  const kept = countReturnable(withCredit(order, plan.credit, plan.isReturn))
+  const credited = withCredit(order, plan.credit, plan.isReturn)
+  const kept = countReturnable(credited)
   const awaited = toLineUnits(countReturnable(order).map((units, line) => units - kept[line]!))
-  return awaited.length === 0 ? plan : { ...plan, awaited }
+  if (awaited.length === 0) return plan
+  const { withCustomer } = countPlaces(order)
+  const hasLeft = countPlaces(credited).withCustomer.some((units, line) => units < withCustomer[line]!)
+  return hasLeft ? { ...plan, awaited } : { restock: true, ...plan }
 }
 
 /**

@@ -97,6 +97,12 @@ test.for<[string, 'Post' | 'Store', Step[], Record<string, number>]>([
     { atCounter: 2, restocked: 1, stock: -2 },
   ],
   [
+    'its refund that was to await the item',
+    'Store',
+    ['shipped', awaited],
+    { atCounter: 2, restocked: 1, stock: -2 },
+  ],
+  [
     'its cancellation',
     'Store',
     [{ to: 'shipped', lines }, 'collected', 'shipped', { to: 'shipment-cancelled', shipmentNumber: 2 }],
@@ -148,4 +154,20 @@ test('a customer’s requests for returns don’t count toward the limit on chan
   })
   shop.run({ kind: 'withdrawal.update', id, isResolved: true, periodDays: 14 })
   expect([shop.get(order).history.length, countChanges(shop.get(order))]).toEqual([6, 4])
+})
+
+test('the exchange of a pickup that nobody has collected restocks its item, and awaits no return', () => {
+  const [shop, order] = walk('Store', 'shipped')
+  shop.create({ M: 1 }, { exchange: { order, lines } })
+  expect([shop.get(order).awaitsReturn, shop.stock('S')]).toEqual([undefined, 8])
+})
+
+test('a refund that has restocked an uncollected item instead of awaiting it can be retried', () => {
+  const [shop, order] = walk(
+    'Store',
+    'shipped',
+    { ...awaited, reference: 'a' },
+    { ...awaited, reference: 'a' },
+  )
+  expect(getLedger(shop.get(order)).refunded).toBe(4_000)
 })

@@ -1,7 +1,7 @@
 /** Finds the orders that a fault of an earlier release has left wrong. */
 
 import { listEntries } from '#node/shop/orders/ledger/history.ts'
-import { findAbort, findCancellation, isSale } from '#node/shop/orders/ledger/ledger.ts'
+import { findAbort, isSale } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord, Hold } from '#node/shop/orders/order.ts'
 
 /**
@@ -16,9 +16,9 @@ function hasEndedEarly(order: OrderRecord): boolean {
 
 /**
  * Returns the hold with which staff have to look at an order, if any. Up to 1.0.0, the void of a credit could also
- * make a canceled order a sale again, although all of it stayed credited and restocked.
+ * make a canceled or refunded order a sale again, although all of it stayed credited and restocked.
  */
 export function findOldFault(order: OrderRecord): Hold | undefined {
   if (hasEndedEarly(order)) return 'ended-early'
-  return isSale(order.status) && findCancellation(order) ? 'inconsistent' : undefined
+  return isSale(order.status) && findAbort(order) ? 'inconsistent' : undefined
 }

@@ -11,14 +11,20 @@ import { drawItems } from './placing.ts'
 import { findLine, transition, withOne, type Events, type Plan, type Scene } from './scene.ts'
 import { demand } from './violation.ts'
 
+/** Returns where a credited unit goes that is to come back. One that never left the counter is restocked at once. */
+function findAwaitedPlace({ model }: Scene, name: string) {
+  const { shipped, atCounter } = model.lines.get(name)!
+  return shipped === atCounter ? 'restocked' : 'awaited'
+}
+
 /** Plans the credit of a unit, with or without its refund. */
 function planUnit(scene: Scene, name: string, to: 'credited' | 'refunded'): Plan {
   const { random, order, model } = scene
   const lines = [{ line: findLine(order, name), quantity: 1 }]
   const [choice, place] = random.pick([
     [{ restock: true }, 'restocked'],
-    [{ awaitsReturn: true }, 'awaited'],
-    [{ awaitsReturn: true }, 'awaited'],
+    [{ awaitsReturn: true }, findAwaitedPlace(scene, name)],
+    [{ awaitsReturn: true }, findAwaitedPlace(scene, name)],
     [{}, 'kept'],
   ] as const)
   const isReturn = model.lines.get(name)!.shipped > 0 && random.chance(0.5)
@@ -68,7 +74,13 @@ function planExchange(scene: Scene, name: string): Plan {
     command: { kind: 'order.create', id, hash: key, draft },
     record(findAdded) {
       const entry = findAdded('exchanged')!.index
-      const exchange = model.exchange(name, entry, isBack ? 'restocked' : 'awaited', id, item)
+      const exchange = model.exchange(
+        name,
+        entry,
+        isBack ? 'restocked' : findAwaitedPlace(scene, name),
+        id,
+        item,
+      )
       exchange.erasure = model.erasure
       stage.addOrder(exchange)
     },

@@ -1,4 +1,5 @@
 import type { z } from '@hono/zod-openapi'
+import { memoize } from 'es-toolkit/function'
 import { sumBy } from 'es-toolkit/math'
 import type { Contact } from '#crdt/order-details.ts'
 import type { AppContext, AppRequest } from '#http/core/context.ts'
@@ -234,7 +235,8 @@ function toRows(order: OrderRecord, { digits }: Currency, timeZone: string, isCu
   const price = (amount: number): Cell => ({ value: formatPrice(amount, digits) })
   const items = isCurrent ? getCurrent(order) : getEditedItems(order)
   const lines = items.lines.length === 0 ? [undefined] : items.lines
-  const time = (iso: string | undefined): Cell => iso && { code: toLocalTimestamp(iso, timeZone) }
+  // Each row repeats the order's times, and converting those is the dearest part of a row.
+  const time = memoize((iso: string | undefined): Cell => iso && { code: toLocalTimestamp(iso, timeZone) })
   const accounts = order.number === null ? null : computeAccounts(order, items)
   const { contact = {} } = order
   const billing = contact.billingAddress ?? {}

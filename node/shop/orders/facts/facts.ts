@@ -1,17 +1,14 @@
 /** Defines the facts of an order: what a query needs to know, and no single field says. See README.md. */
 
-import { getCredit, listEvents } from '#node/shop/orders/ledger/events.ts'
 import { isCardPurchase } from '#node/shop/orders/ledger/gift-cards.ts'
+import { hasCreditOrOvershipment } from '#node/shop/orders/ledger/history.ts'
 import { isOpenStatus } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { listPreorderedDownloads, listUnshippedLines } from '#node/shop/orders/shipments/fulfillment.ts'
-import { listShipments } from '#node/shop/orders/shipments/shipments.ts'
 import { hasDispute } from '#node/shop/orders/unfinished-business.ts'
 
 function isAdjusted(order: OrderRecord): boolean {
-  if (order.status === 'refunded' || order.exchangeFor !== undefined) return true
-  if (listEvents(order).some((event) => event.isVoided || getCredit(event) !== undefined)) return true
-  return listShipments(order).some(({ overshipped }) => overshipped !== undefined)
+  return order.status === 'refunded' || order.exchangeFor !== undefined || hasCreditOrOvershipment(order)
 }
 
 function listDiscountCodes({ quote, exchangeFor }: OrderRecord): string[] {

@@ -16,6 +16,14 @@ export function getRevision({ history }: Pick<OrderRecord, 'history'>): number {
   return history.length
 }
 
+/**
+ * Returns whether an order has ever had a credit or an overshipment. It converts no entry, because a report may ask
+ * this of every order, and both shapes have those two fields.
+ */
+export function hasCreditOrOvershipment({ history }: HasHistory): boolean {
+  return history.some((entry) => 'credit' in entry || 'overshipped' in entry)
+}
+
 /** Like `listEntries`, but faster, because the entries may lack their effects. */
 export function listBareEntries({ history, quote }: HasHistory): HistoryEntry[] {
   return hasOldShape(history) ? readOldEntries(history, quote?.shippingMethod?.pickup !== undefined) : history

@@ -21,7 +21,7 @@ import { findBroken, hasHappened } from './ledger/assertions.ts'
 import { getLatest } from './ledger/events.ts'
 import { getRevision } from './ledger/history.ts'
 import { isInReview, putInReview, withHold } from './ledger/holds.ts'
-import { fitsOldShape, toOldShape } from './ledger/old-shape/encoder.ts'
+import { encodeOrder } from './ledger/old-shape/encoder.ts'
 import type { PublishedName } from './ledger/published.ts'
 import { hasOffer, omitOfferedTexts } from './offered-texts.ts'
 import { formatOrderNumber } from './order-number.ts'
@@ -235,9 +235,7 @@ export class OrderTable extends Table {
    * @param stored The order as it is stored, if it is.
    */
   toStored(order: OrderRecord, stored?: OrderRecord): OrderRecord {
-    if (this.#supports({ level: 5 })) return order
-    assert(fitsOldShape(order, stored), 'the old shape expresses every entry')
-    return toOldShape(order, stored)
+    return this.#supports({ level: 5 }) ? order : encodeOrder(order, stored)
   }
 
   /**

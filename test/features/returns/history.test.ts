@@ -2,9 +2,10 @@
 
 import { describe, expect, test } from 'vitest'
 import { callAdmin, toWords } from '#test/features/gift-cards/card-shop.ts'
+import { restoredCluster, takeBackup } from '#test/fixtures/backups.ts'
 import { fetchFrom } from '#test/fixtures/shop.ts'
 import { AdminClient } from '#test/http/admin-client.ts'
-import { one, review, start, units, variantOf } from './return-shop.ts'
+import { one, review, start, units, variantOf, refund } from './return-shop.ts'
 
 describe('a request', () => {
   test('is in its order’s history with its answer, on both pages and in the API, and sends no order event', async () => {
@@ -61,4 +62,14 @@ describe('a request', () => {
       detail: 'the order has no such open return',
     })
   })
+})
+
+test('a restore keeps an order’s entries about its return, and their effects', async () => {
+  const { app, id, ask } = await start()
+  await ask([one])
+  await refund(app, id)
+  await app.node.orders.change(id, { to: 'credited', amount: 100 })
+  const { history } = (await app.node.orders.get(id)).order
+  const restored = await restoredCluster(await takeBackup(app.host), { nodes: 1 })
+  expect(restored.host('n1').stores.shop.orders.read(id)).toMatchObject({ holds: ['restored'], history })
 })

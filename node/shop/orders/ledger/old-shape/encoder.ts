@@ -10,6 +10,7 @@ import { getLedger } from '#node/shop/orders/ledger/ledger.ts'
 import { countPlaces } from '#node/shop/orders/ledger/places.ts'
 import { publishHistory } from '#node/shop/orders/ledger/published.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
+import { assert } from '#util/errors.ts'
 import { hasOldShape } from './reader.ts'
 import type { OldEntry } from './schema.ts'
 
@@ -42,4 +43,14 @@ export function fitsOldShape(order: OrderRecord, stored?: OrderRecord): boolean 
     return [listEntries(one).at(-1)!.kind, getLedger(one), counts, shipped, atCounter.some(Boolean)]
   }
   return isEqual(describe(toOldShape(order, stored)), describe(order))
+}
+
+/**
+ * Returns an order as it is stored below feature level 5. One that is already `stored` in today's shape keeps that
+ * shape, because a restore rewrites orders before its cluster has a level.
+ */
+export function encodeOrder(order: OrderRecord, stored?: OrderRecord): OrderRecord {
+  if (stored && !hasOldShape(stored.history)) return order
+  assert(fitsOldShape(order, stored), 'the old shape expresses every entry')
+  return toOldShape(order, stored)
 }

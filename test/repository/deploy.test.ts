@@ -132,6 +132,18 @@ test.each([
   expect(read(file)).toContain(`\n    ${line}\n`)
 })
 
+test('the shipped proxies wait an hour for every import and bulk change', () => {
+  const routes = read('test/http/core/auth/roles.txt').matchAll(/ POST (\S+\/(?:import|bulk|tracking))$/gm)
+  const paths = [...routes].map(([, path]) => path!)
+  const listPatterns = (file: string, rule: RegExp) => [...read(file).matchAll(rule)].map(([, one]) => one!)
+  const nginx = listPatterns('deploy/nginx.conf', /location ~ (\S+) \{[^}]*proxy_read_timeout 1h/g)
+  const backends = listPatterns('deploy/haproxy.cfg', /set-timeout server 1h if \{ path_reg (\S+) \}/g)
+  expect(paths).toContain('/api/admin/gift-cards/import')
+  expect(backends).toHaveLength(2)
+  for (const pattern of [nginx.join('|'), ...backends])
+    expect(paths.filter((path) => !new RegExp(pattern).test(path))).toEqual([])
+})
+
 test('nginx’s cache is outside the directory that holds a node’s compile cache', () => {
   const own = `/var/cache/${/^CacheDirectory=(.+)/m.exec(read(unit))?.[1]}/`
   const [, path] = /proxy_cache_path (\S+)/.exec(read('deploy/nginx.conf')) ?? []

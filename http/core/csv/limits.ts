@@ -4,7 +4,7 @@ export const importSizeBytesMax = 1024 * 1024 * 1024
 export const importProductsMax = 1_000_000
 /** The size limit of a workbook, which is held in memory. */
 export const workbookSizeBytesMax = 64 * 1024 * 1024
-/** The size limit of a workbook's XML parts together. */
+/** The size limit of a workbook's XML parts together, and of the texts in a sheet's cells together. */
 export const unpackedSizeBytesMax = 128 * 1024 * 1024
 /** The most cells of a sheet, counting each row up to its last filled cell. */
 export const sheetCellsMax = 5_000_000

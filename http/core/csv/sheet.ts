@@ -6,6 +6,7 @@ import { formatValue, readXlsx, type CellValue, type Sheet } from 'hucre'
 import { fromBufferPromise } from 'yauzl'
 import { SoukError, isSoukError } from '#util/errors.ts'
 import { sheetCellsMax, unpackedSizeBytesMax } from './limits.ts'
+import { prepareSheet } from './sheet-xml.ts'
 import { missingResult, unreadable, type CellValues } from './table.ts'
 
 /**
@@ -29,7 +30,8 @@ async function unpack(bytes: Buffer): Promise<{ [path: string]: Uint8Array }> {
     if (!/\.(?:xml|rels)$/i.test(entry.fileName)) continue
     sizeBytes += entry.uncompressedSize
     if (sizeBytes > unpackedSizeBytesMax || archive.entryCount > entriesMax) throw tooLarge()
-    parts[entry.fileName] = await buffer(await archive.openReadStreamPromise(entry))
+    const part = await buffer(await archive.openReadStreamPromise(entry))
+    parts[entry.fileName] = /worksheets\/[^/]+\.xml$/i.test(entry.fileName) ? prepareSheet(part) : part
   }
   return parts
 }
@@ -104,10 +106,15 @@ function toBatches(sheet: Sheet): string[] {
   const batches: string[] = []
   let batch = ''
   let count = 0
+  let sizeBytes = 0
   for (const [index, row] of sheet.rows.entries()) {
     const width = row.findLastIndex(isFilled) + 1
     if (width === 0) continue
     if ((count += width) > sheetCellsMax) throw tooLarge()
+    // Many cells can share one long text, which the workbook stores once and the batches repeat.
+    for (const cell of row)
+      if (typeof cell === 'string' && (sizeBytes += Buffer.byteLength(cell)) > unpackedSizeBytesMax)
+        throw tooLarge()
     const values: CellValues = {}
     const cells = row.slice(0, width).map((cell, column) => {
       if (typeof cell === 'string') return cell
@@ -147,6 +154,8 @@ export async function readSheet(bytes: Buffer, chosen: string | undefined): Prom
     return { sheets: chosen ? visible : [], batches: filled.flatMap(toBatches) }
   } catch (error) {
     if (isSoukError(error)) throw error
+    // The library has no type of error for a grid that exceeds its limit.
+    if (/ cells\), over the \d+ limit/.test(String(error))) throw tooLarge()
     throw unreadable('the workbook is damaged; save it again')
   }
 }

@@ -1,4 +1,4 @@
-import { zipSync } from 'fflate'
+import { strFromU8, strToU8, unzipSync, zipSync } from 'fflate'
 import { describe, expect, test, vi } from 'vitest'
 import { parseBoolean } from '#http/core/csv/cells.ts'
 import type { TableChoice } from '#http/core/csv/choices.ts'
@@ -207,4 +207,37 @@ test.each([
     /column 16385.*too many cells/,
   )
   expect(trims.mock.calls.length).toBeLessThan(100_000)
+})
+
+describe('a workbook’s cells', () => {
+  /** Returns a workbook with a header and the row "boot", followed by the XML `rest`. */
+  function withXml(rest: string): Uint8Array {
+    const parts = unzipSync(createWorkbook({ A: [['SKU', 'Price'], ['boot']] }))
+    const path = 'xl/worksheets/sheet1.xml'
+    const xml = strFromU8(parts[path]!).replace('</row></sheetData>', `${rest}</row></sheetData>`)
+    return zipSync({ ...parts, [path]: strToU8(xml) })
+  }
+  const lastRow = '</row><row r="1048576">'
+
+  test.each(['<c r="XFD1048576" s="0"/>', '<c s="0" r="XFD1048576"></c>'])(
+    'don’t count toward the size if they are empty, like %s',
+    async (cell) =>
+      expect((await read(withXml(lastRow + cell))).rows).toMatchObject([{ cells: ['boot', ''] }]),
+  )
+
+  test.each([
+    ['<c r="B2" t="str"><f>A2</f></c>', missingResult],
+    ['<c r="B2" t="str" s="0"><f t="shared" si="0"/></c>', missingResult],
+    ['<c r="B2" t="str"><f>A2</f><v></v></c>', ''],
+    ['<c r="B2" t="str"><f>A2</f><v>Größe</v></c><c r="C2"/>', 'Größe'],
+  ])('have a result only if one was saved: %s', async (cell, expected) => {
+    expect((await read(withXml(cell))).rows[0]!.cells[1] ?? '').toBe(expected)
+  })
+
+  test('are too large if they lie far apart, or repeat a long text too often', async () => {
+    const note = 'x'.repeat(32_000)
+    const repeated = createWorkbook({ A: [['SKU'], ...Array.from({ length: 5_000 }, () => [note, note])] })
+    for (const file of [withXml(`${lastRow}<c r="XFD1048576"><v>1</v></c>`), repeated])
+      await expect(read(file)).rejects.toMatchObject({ code: 'too-large' })
+  })
 })

@@ -9,7 +9,7 @@ import { themeFeature } from '#http/shop/theme/feature.ts'
 import { importPages } from './admin/import.ts'
 import { keepPage } from './admin/keeping.ts'
 import { languagePages, legalNotices, listPath } from './admin/languages.ts'
-import { editNotices, outdatedNotices, productTranslations } from './admin/notices.ts'
+import { editNotices, keptNotices, outdatedNotices, productTranslations } from './admin/notices.ts'
 import { textPages } from './admin/texts.ts'
 import { languageRoutes } from './api.ts'
 import { translateJson } from './catalog-json.ts'
@@ -29,6 +29,7 @@ export const languagesFeature = defineFeature({
     legalNotices,
     outdatedNotices,
     editNotices,
+    keptNotices,
     productTranslations,
     translationCopies,
   ],

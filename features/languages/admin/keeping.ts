@@ -23,16 +23,31 @@ import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { conflict } from '#util/errors.ts'
 import { LruMap } from '#util/lru.ts'
 import { listPath, toTextsHref } from './languages.ts'
+import { hasJoinedOthers, isName } from './sharing.ts'
 
 /** The most texts that one notice lists. */
 const listedMax = 200
 /** How many characters of a text a notice quotes. */
 const excerptLength = 80
+/** How many characters before the first difference of two long texts a notice quotes. */
+const leadLength = 30
 const keepPath = `${listPath}/keep`
 
 /** Returns the beginning of a text, without markup. */
 export function toExcerpt(text: string, isHtml = false): string {
   return plainText(isHtml ? text : escapeHtml(text), excerptLength)
+}
+
+/** Returns the excerpt of `text` that shows where it first differs from `other`. */
+function toDifference(text: string, other: string, isHtml = false): string {
+  const toPlain = (one: string): string => plainText(isHtml ? one : escapeHtml(one), Infinity)
+  const [own, compared] = [toPlain(text), toPlain(other)]
+  let at = 0
+  while (at < own.length && own[at] === compared[at]) at += 1
+  if (at < excerptLength - leadLength || own === compared) return toExcerpt(own)
+  const from = at - leadLength
+  const start = from + own.slice(from, at).indexOf(' ') + 1
+  return `…${toExcerpt(own.slice(start).replace(/^\p{Cs}/u, ''))}`
 }
 
 /**
@@ -61,10 +76,10 @@ function listOutdated(shop: AppContext, original: ShopText): (Text & { locale: s
 
 /** Says what shoppers read of an outdated text in one language. */
 function languageItem(text: Text & { locale: string }, product: string | undefined): Html {
-  const { locale, translation, earlier, isHtml } = text
+  const { locale, source, translation, earlier, isHtml } = text
   const values = {
     translation: toExcerpt(earlier!.translation, isHtml),
-    earlier: toExcerpt(earlier!.source, isHtml),
+    earlier: toDifference(earlier!.source, source, isHtml),
   }
   const effect = translation
     ? t('Shoppers read “{translation}”, which is listed as outdated.', values)
@@ -78,15 +93,42 @@ function languageItem(text: Text & { locale: string }, product: string | undefin
  * none. Its argument says whether anything was saved.
  */
 export function watchEdits(shop: AppContext): (isSaved: boolean) => Promise<string | null> {
-  const { records } = shop.node
+  const { records, catalog } = shop.node
   const before = records.revision(editRecords)
+  const catalogVersion = catalog.version()
   return async (isSaved) => {
     if (listLocales(shop).length === 0) return null
     // A non-voter gets the edits separately from the products.
     if (isSaved) await records.catchUp().catch(() => false)
     const after = records.revision(editRecords)
-    return after > before ? `${before + 1}-${after}` : null
+    return after > before ? `${before + 1}-${after}-${catalogVersion}` : null
   }
+}
+
+/**
+ * An edit with its outdated text in each language. `isOwn` is true if the translation must be kept only for the
+ * edit's product, because other products have the same text for another reason.
+ */
+type OutdatedEdit = Edit & { texts: ReturnType<typeof listOutdated>; isOwn: boolean }
+
+/** Returns the edits whose texts are outdated. A product's move to another category or tag rewords nothing. */
+async function selectOutdated(
+  shop: AppContext,
+  edits: Edit[],
+  versionBefore: number,
+): Promise<OutdatedEdit[]> {
+  const find = createFinder(shop)
+  const outdated: OutdatedEdit[] = []
+  for (const edit of new Map(edits.map((one) => [`${toSharedId(one.id)}/${one.product}`, one])).values()) {
+    const original = await find(edit)
+    const texts = original ? listOutdated(shop, original) : []
+    const [text] = texts
+    if (text === undefined) continue
+    const isShared = edit.product !== undefined && (isName(text) || texts.some((one) => one.isInherited))
+    const isOwn = isShared && (await hasJoinedOthers(shop, text, versionBefore))
+    if (!isOwn || !isName(text)) outdated.push({ ...edit, texts, isOwn })
+  }
+  return outdated
 }
 
 /**
@@ -99,28 +141,24 @@ export async function keepNotice(
   watched = '',
   by = staff.name,
 ): Promise<Html | ''> {
-  const [, first, last] = /^(\d{1,15})-(\d{1,15})$/.exec(watched) ?? []
+  const [, first, last, version = 0] = /^(\d{1,15})-(\d{1,15})(?:-(\d{1,15}))?$/.exec(watched) ?? []
   const locales = listLocales(shop)
   if (!first || locales.length === 0 || !hasPermission(staff, 'catalog:write')) return ''
   // A non-voter gets the edits separately from the products. Without a primary, show the edits that it has.
   await shop.node.records.catchUp().catch(() => false)
 
-  const find = createFinder(shop)
   const edits = locales.flatMap((locale) =>
     dictionariesOf(shop).listOpenEdits(locale, listedMax + 1, [Number(first), Number(last), by]),
   )
-  const outdated: (Edit & { texts: ReturnType<typeof listOutdated> })[] = []
-  for (const edit of new Map(edits.map((one) => [`${toSharedId(one.id)}/${one.product}`, one])).values()) {
-    const original = await find(edit)
-    const texts = original ? listOutdated(shop, original) : []
-    if (texts.length > 0) outdated.push({ ...edit, texts })
-  }
+  const outdated = await selectOutdated(shop, edits, Number(version))
   if (outdated.length === 0) return ''
-  const canKeep = ({ texts }: (typeof outdated)[number]) => texts.some((text) => toKept(staff, text))
+  const canKeep = ({ texts }: OutdatedEdit) => texts.some((text) => toKept(staff, text))
   const items = outdated.slice(0, listedMax).map((edit) => {
-    const { source, isHtml } = edit.texts[0]!
-    const label = t('“{text}” was translated before this change.', { text: toExcerpt(source, isHtml) })
-    const name = `keep.${edit.id}/${toFingerprint(source)}/${encodeURIComponent(edit.product ?? '')}`
+    const { source, earlier, isHtml } = edit.texts[0]!
+    const label = t('“{text}” was translated before this change.', {
+      text: toDifference(source, earlier!.source, isHtml),
+    })
+    const name = `keep.${edit.id}/${toFingerprint(source)}/${encodeURIComponent(edit.product ?? '')}${edit.isOwn ? '/own' : ''}`
     const fields = { [name]: 'on' }
     const head =
       canKeep(edit) && outdated.length > 1
@@ -155,18 +193,21 @@ export const keepPage = adminPage('catalog:write').post(keepPath, largeForm, asy
   const find = createFinder(shop)
   const kept: (Change & { locale: string })[] = []
   for (const name of listChecked(typed, 'keep.').slice(0, listedMax)) {
-    const [id = '', fingerprint, handle = ''] = name.split('/')
+    const [id = '', fingerprint, handle = '', own] = name.split('/')
     const original = await find({ id, product: new URLSearchParams(`p=${handle}`).get('p')! })
     if (!original || toFingerprint(original.source) !== fingerprint) throw conflict(originalChanged)
     for (const text of listOutdated(shop, original)) {
       const change = toKept(staff, text)
       // A translation that all products shared stays shared, because the edit may have changed them all.
-      if (change)
-        kept.push({ ...change, locale: text.locale, ...(text.isInherited && { context: 'product' }) })
+      const isShared = text.isInherited && own === undefined
+      if (change) kept.push({ ...change, locale: text.locale, ...(isShared && { context: 'product' }) })
     }
   }
   for (const [locale, changes] of Map.groupBy(kept, (change) => change.locale))
     await saveChanges(visit, locale, changes)
   const back = typed['back'] ?? ''
-  return seeOther(shop, /^\/admin([/?][!-~]*)?$/.test(back) && !/\.\.|%2e|\\/i.test(back) ? back : listPath)
+  const isLocal = /^\/admin([/?][!-~]*)?$/.test(back) && !/\.\.|%2e|\\/i.test(back)
+  const url = new URL(isLocal ? back : listPath, 'admin:/')
+  url.searchParams.set('kept', String(kept.length))
+  return seeOther(shop, url.pathname + url.search)
 })

@@ -7,7 +7,7 @@ import { listLocales, listPublished } from '#features/languages/language.ts'
 import { indexProduct } from '#features/languages/progress.ts'
 import { readText } from '#features/languages/texts.ts'
 import { savedNotices } from '#http/core/routes/admin-page.ts'
-import { textLink, warningNotice, itemList } from '#http/core/ui/components.ts'
+import { notice, textLink, warningNotice, itemList } from '#http/core/ui/components.ts'
 import { section } from '#http/core/ui/forms/fields.ts'
 import { nameLanguage, t } from '#http/core/ui/i18n/admin.ts'
 import { productSections } from '#http/shop/catalog/slots.ts'
@@ -28,6 +28,21 @@ export const editNotices = savedNotices.fill({
   parameter: 'edits',
   watch: watchEdits,
   render: keepNotice,
+})
+
+/** Confirms how many old translations the notice's form has kept. */
+export const keptNotices = savedNotices.fill({
+  parameter: 'kept',
+  watch: () => async () => null,
+  async render(_, count) {
+    if (!/^\d{1,6}$/.test(count)) return ''
+    return await notice(
+      t(
+        '{count, plural, =0 {No translation was} one {# translation was} other {# translations were}} kept.',
+        { count: Number(count) },
+      ),
+    )
+  },
 })
 
 /** Warns on the dashboard if an edit has taken a translation off the pages of a published language. */

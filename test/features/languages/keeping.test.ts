@@ -1,6 +1,6 @@
 /** Staff are told of the translations that an edit has outdated, and keep those that are still right. */
 
-import { expect, test, vi } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { asAdmin, fetchFrom, type TestNode } from '#test/fixtures/shop.ts'
 import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
 import { editLamp, putLanguages, readTexts, startWithFrench, writeTexts } from './translator.ts'
@@ -41,7 +41,8 @@ test('the form and the dashboard warn of an edit until one click keeps the old t
   expect((await client.get('/admin')).text).toContain(warning)
   expect(text).toContain(`the original instead of “${lamp.translation}”, which translated “${lamp.source}”`)
   const { headers } = await client.post(keepPath, readNotice(text))
-  expect(headers.get('location')).toBe(href)
+  expect(headers.get('location')).toBe(`${href}&kept=1`)
+  expect((await client.get(`${href}&kept=1`)).text).toContain('1 translation was kept.')
   expect(await readLamp(app)).toMatchObject({ title: lamp.translation })
   expect((await client.get(href)).text).not.toContain(notice)
   expect((await client.get('/admin')).text).not.toContain(warning)
@@ -172,4 +173,63 @@ test('the list keeps all outdated translations, unless a text was edited after i
   await keep()
   expect(await readTexts(app, 'state=outdated')).toEqual([])
   expect(await readLamp(app)).toMatchObject({ title: lamp.translation })
+})
+
+describe('a text that other products have', () => {
+  async function load(app: TestNode, body: string): Promise<string> {
+    await fetchFrom(app, '/api/admin/import', { headers: asAdmin, type: 'text/csv', body })
+    const { json } = await fetchFrom(app, '/api/admin/imports', { headers: asAdmin })
+    return `/admin/imports/${(json['items'] as unknown as { id: string }[])[0]!.id}`
+  }
+
+  async function startWithNames(column: string, shirtName: string) {
+    const shop = await start()
+    await load(shop.app, `Handle,${column}\nlamp,Sweaters\nshirt,${shirtName}\n`)
+    await writeTexts(shop.app, [{ source: 'Sweaters', translation: 'Pulls' }])
+    return shop
+  }
+
+  test.each([
+    ['Type', 'category'],
+    ['Tags', 'tags'],
+  ])('is not offered or kept with the list after a product has moved to it (%s)', async (column, field) => {
+    const { app, client, saveLamp } = await startWithNames(column, 'Kitchen')
+    expect((await saveLamp({ [field]: 'Kitchen' })).text).not.toContain(notice)
+    const { text } = await client.get(`${listPath}?state=outdated`)
+    await client.post(`${listPath}/keep?state=outdated`, {
+      edits: /name="edits" value="(\d+)"/.exec(text)![1]!,
+    })
+    expect(await readTexts(app, 'q=Kitchen')).toMatchObject([{ translation: '' }])
+  })
+
+  test.each(['Type', 'Tags', 'Material (product.metafields.souk.material)'])(
+    'is offered after an import only if that has reworded it in all products (%s)',
+    async (column) => {
+      const moved = await startWithNames(column, 'Kitchen')
+      const href = await load(moved.app, `Handle,${column}\nlamp,Kitchen\n`)
+      expect((await moved.client.get(href)).text).not.toContain(notice)
+
+      const { app, client } = await startWithNames(column, 'Sweaters')
+      const renamed = await load(app, `Handle,${column}\nlamp,Jumpers\nshirt,Jumpers\n`)
+      await client.post(keepPath, readNotice((await client.get(renamed)).text))
+      expect(await readTexts(app, 'q=Jumpers')).toMatchObject([{ translation: 'Pulls' }])
+    },
+  )
+
+  test('is kept only for the edited product, if it is a title', async () => {
+    const { app, client, saveLamp } = await start()
+    await load(app, 'Handle,Title\nshirt,Gift\n')
+    await client.post(keepPath, readNotice((await saveLamp({ title: 'Gift' })).text))
+    expect(await readLamp(app)).toMatchObject({ title: lamp.translation })
+    expect((await fetchFrom(app, '/api/products/shirt?language=fr')).json).toMatchObject({ title: 'Gift' })
+  })
+})
+
+test('the notice quotes the part of a long text that has changed', async () => {
+  const { app, saveLamp } = await start()
+  const source = `${'A lamp of solid brass. '.repeat(9)}Ships in June.`
+  await editLamp(app, { seoDescription: source })
+  await writeTexts(app, [{ source, translation: 'Une lampe' }])
+  const { text } = await saveLamp({ seoDescription: source.replace('June', 'July') })
+  expect(text).toMatch(/“…[^”]*Ships in July\.” was translated[^]*translated “…[^”]*Ships in June\.”/)
 })

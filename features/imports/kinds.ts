@@ -2,8 +2,9 @@
 
 import { chooseColumns, mapColumns, parseChoices, type ColumnFields } from '#http/core/csv/columns.ts'
 import { nameAmountColumns } from '#http/core/csv/currencies.ts'
-import type { Header } from '#http/core/csv/table.ts'
+import { Header } from '#http/core/csv/table.ts'
 import { msg } from '#http/core/ui/i18n/admin.ts'
+import { nameListColumns } from './formats/lists.ts'
 import { listMetafields } from './formats/metafields.ts'
 import { listOldUrlFields } from './formats/old-urls.ts'
 import { shopifyFields, shopifyTitles } from './formats/shopify-columns.ts'
@@ -48,7 +49,8 @@ export const fileKinds: { readonly [name in FileKind]: Kind } = {
   products: {
     label: msg('Products, prices or stock'),
     fields: { ...shopifyFields, ...listOldUrlFields() },
-    translate: (header) => (header.has(shopifyTitles.price) ? header : nameAmountColumns(header, ['Price'])),
+    translate: (header) =>
+      nameListColumns(header.has(shopifyTitles.price) ? header : nameAmountColumns(header, ['Price'])),
     matches: () => true,
   },
 }
@@ -71,6 +73,19 @@ function detectKind(header: Header, columns: string | undefined): FileKind {
   const chosen = [...parseChoices(columns).keys()]
   const hasAll = (kind: FileKind) => chosen.every((name) => Object.hasOwn(fileKinds[kind].fields, name))
   return [matching, ...kindNames].find(hasAll) ?? matching
+}
+
+/**
+ * Returns the fields of a product file whose columns staff have chosen. The preview's form names every field,
+ * so there a field counts only if its column has another title than the usual ones.
+ */
+export function listChosenFields(header: Header, columns: string | undefined): string[] {
+  const named = [...parseChoices(columns).keys()]
+  if (!Object.keys(shopifyFields).every((name) => named.includes(name))) return named
+  const given = new Header(header.titles, header.line)
+  return Object.entries(shopifyFields).flatMap(([name, { titles }]) =>
+    header.find(titles) === given.find(titles) ? [] : name,
+  )
 }
 
 /**

@@ -25,6 +25,7 @@ import { atField, withValues, type Message } from '#util/message.ts'
 import { changeSizeBytesMax, type LineChange } from './batches.ts'
 import { readCsvProducts, type CsvOptions } from './csv/products.ts'
 import { parseExportedStock, selectStock } from './exported-stock.ts'
+import { listChosenFields } from './kinds.ts'
 import { checkCount } from './limits.ts'
 import { reportCounts, type Run } from './run.ts'
 import type { FileKind } from './schemas.ts'
@@ -85,6 +86,7 @@ async function* readCsvChanges(
     ...choice,
     kind: csv.kind,
     isChosen: (choice.kind ?? choice.columns) !== undefined,
+    chosenFields: listChosenFields(csv.header, choice.columns),
     deletesVariants,
     currency: catalog.currency(),
     sellsGiftCards: settings.read(giftCardSetting).value.isMultiPurpose,

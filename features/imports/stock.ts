@@ -4,12 +4,13 @@ import { z } from '@hono/zod-openapi'
 import type { Edit } from '#features/languages/node/entries.ts'
 import { languagesModule } from '#features/languages/node/module.ts'
 import type { AppContext } from '#http/core/context.ts'
-import type {
-  CatalogChangeResult,
-  CatalogHistoryEntry,
-  Product,
-  ProductChange,
-  ProductPatch,
+import {
+  productDefaults,
+  type CatalogChangeResult,
+  type CatalogHistoryEntry,
+  type Product,
+  type ProductChange,
+  type ProductPatch,
 } from '#node/shop/catalog/product.ts'
 import { matchVariants } from '#node/shop/catalog/variant-matching.ts'
 import { describeVariant, type VariantPatch } from '#node/shop/catalog/variant.ts'
@@ -72,14 +73,15 @@ function toField(variant: VariantPatch, name: string): string {
   return `variants.${truncate(describeVariant(variant), 180)}.${name}`
 }
 
-/** Lists the prices of a new product, which the change history omits. */
-function listPrices({ variants = [] }: ProductPatch): FieldChange[] {
-  return variants.slice(0, fieldChangesMax + 1).flatMap((variant) =>
+/** Lists the status and the prices of a new product, which the change history omits. */
+function listNewFields({ status = productDefaults.status, variants = [] }: ProductPatch): FieldChange[] {
+  const prices = variants.slice(0, fieldChangesMax + 1).flatMap((variant) =>
     (['price', 'compareAtPrice'] as const).flatMap((name) => {
       const money = variant[name]
       return money ? fieldChange(toField(variant, name), null, `${money.amount} ${money.currency}`) : []
     }),
   )
+  return [fieldChange('status', null, status), ...prices]
 }
 
 /**
@@ -149,7 +151,7 @@ export async function previewBatch(
       const entry = entries.get(handle)
       const { fields: stock, title = handle } = compared[at]!
       if (outcomes[at]?.outcome === 'rejected' || (entry === undefined && stock.length === 0)) return []
-      const own = entry?.change === 'created' ? listPrices(change.fields) : (entry?.fields ?? [])
+      const own = entry?.change === 'created' ? listNewFields(change.fields) : (entry?.fields ?? [])
       const fields = limitChanges([...own, ...stock])
       return [{ handle, title: change.fields.title ?? title, change: entry?.change ?? 'updated', fields }]
     }),

@@ -13,6 +13,7 @@ import { adminPage } from '#http/core/routes/admin-page.ts'
 import { check, pathParameter, readQuery } from '#http/core/routes/input.ts'
 import { readForm, readMultipart, seeOther } from '#http/core/routes/page.ts'
 import { exportQuery, keyField } from '#http/core/routes/request-schemas.ts'
+import { fileTypes } from '#http/core/routes/responses.ts'
 import { breadcrumb, relativeTime, toSentence } from '#http/core/ui/admin-components.ts'
 import { pageHead, headedView } from '#http/core/ui/admin-lists.ts'
 import { defineAsset } from '#http/core/ui/assets/sources.ts'
@@ -39,6 +40,9 @@ import { reportHtml, titledTable } from './report.ts'
 export const importScript = defineAsset('import.js', new URL('./import.js', import.meta.url))
 
 const path = '/admin/import'
+const templatePath = `${path}/template`
+/** The header of a list that a merchant fills in. */
+const template = 'Name,SKU,Size,Color,Price,Stock,Status,Description\r\n'
 
 function importHref(id: string): string {
   return `/admin/imports/${id}`
@@ -61,6 +65,7 @@ function fileForm(): Html {
       <small>${hint}</small>
       <input type="file" name="file" required
     /></label>
+    ${paragraph(tLink('For a list of your own, <a>download the template</a>, and fill in a row for each variant.', templatePath))}
     <label
       ><input type="checkbox" name="deleteVariants" value="true" />
       ${t('Delete variants that are not in the file')}
@@ -263,6 +268,11 @@ export const importSubscribersButton = subscriberActions.fill({
 /** The admin pages for catalog import (upload, preview, confirm) and export. */
 export const importPages = [
   adminPage('catalog:read').get(path, ({ shop }) => importsView(shop)),
+  adminPage('catalog:read').get(templatePath, ({ shop, context }) =>
+    shop.responses.download(context, 'products.csv', [Buffer.from(template)], {
+      'Content-Type': fileTypes.csv,
+    }),
+  ),
   adminPage('customers:write').get('/admin/subscribers/import', subscribersView),
   adminPage('catalog:write').post(path, { uploadSizeBytesMax }, async ({ shop, context, staff }) => {
     const receive = async () => {

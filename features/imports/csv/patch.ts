@@ -20,6 +20,7 @@ import {
 } from '#node/shop/catalog/variant.ts'
 import { ascending } from '#util/comparators.ts'
 import { nested, withValues } from '#util/message.ts'
+import type { ValueReader } from './values.ts'
 
 /**
  * The length limits of `productFieldsSchema`. A longer text is truncated with a warning, so that the whole
@@ -181,6 +182,27 @@ export function keepVariantOrder(product: FileProduct, before: ProductFields | n
   })
   positioned.sort(ascending(({ position }) => position))
   return { ...product, variants: positioned.map(({ variant }) => variant) }
+}
+
+/**
+ * Gives the stock 0 to each new variant whose quantity could not be read. Without a quantity, the variant would
+ * be untracked, and sell without a limit.
+ */
+export function trackUnreadableStock(
+  product: FileProduct,
+  before: ProductFields | null,
+  { unreadableStockLines, warn }: ValueReader,
+): FileProduct {
+  if (unreadableStockLines.size === 0) return product
+  const matches = findMatches(product, before?.variants ?? [])
+  const variants = product.variants.map((variant, at) => {
+    const { line, stockLine = line, stock } = variant
+    if (matches[at] !== undefined || stock === 'untracked' || !unreadableStockLines.has(stockLine))
+      return variant
+    warn('assumption', 'New variants whose quantity could not be read have the stock 0.')
+    return { ...variant, stock: { ...(typeof stock === 'object' && stock), quantity: 0 } }
+  })
+  return { ...product, variants }
 }
 
 function chooseTitle({ title, options }: VariantPatch, match: Variant | undefined): string | undefined {

@@ -28,7 +28,7 @@ import { SoukError } from '#util/errors.ts'
 import type { Handle } from '#util/ids.ts'
 import { nested, withValues } from '#util/message.ts'
 import { collectIgnored } from './ignored.ts'
-import { keepVariantOrder, toPatch } from './patch.ts'
+import { keepVariantOrder, toPatch, trackUnreadableStock } from './patch.ts'
 import { ValueReader, type FileValues } from './values.ts'
 
 /**
@@ -203,7 +203,10 @@ function readProduct(
   const before = current(handle)
   try {
     const values = new ValueReader(csv, warn, ignored.add)
-    const product = keepVariantOrder(reader.read(rows, values, before), before)
+    const product = keepVariantOrder(
+      trackUnreadableStock(reader.read(rows, values, before), before, values),
+      before,
+    )
     values.checkErrorValues(rows)
     const fields = toPatch(product, before, { line, warn, deletesVariants })
     // Only an existing variant has an id in the patch. A new variant gets all of its stock.

@@ -68,6 +68,8 @@ export class ValueReader {
    * imported.
    */
   readonly ignore: (row: Row, column: Column) => void
+  /** The lines with a quantity that was left out. */
+  readonly unreadableStockLines = new Set<number>()
   readonly #file: FileValues
   /** The columns with a skipped value, and the ignored cells as `line,column`. Staff are told of both. */
   readonly #reported = new Set<Column | string>()
@@ -263,9 +265,10 @@ export class ValueReader {
     const read = readQuantity(numbers.toWritten(row, column, isLocation ? undefined : header))
     const doubt = isRefusal(read) ? describeDoubt(read, row.textOrEmpty(column)) : null
     if (doubt !== null) throw row.toError(doubt)
-    if (isRefusal(read) || Math.abs(read.quantity) > stockQuantityMax)
-      return this.skip(column, 'a whole number of units')
-    return read.sign === '+' ? this.skip(column, 'the whole stock, without a plus sign') : read.quantity
+    const isWhole = !isRefusal(read) && Math.abs(read.quantity) <= stockQuantityMax
+    if (isWhole && read.sign !== '+') return read.quantity
+    this.unreadableStockLines.add(row.line)
+    return this.skip(column, isWhole ? 'the whole stock, without a plus sign' : 'a whole number of units')
   }
 
   /**

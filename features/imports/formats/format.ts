@@ -22,6 +22,8 @@ export type FileVariant = {
   readonly line: number
   readonly patch: VariantPatch
   readonly stock: ImportedStock | null
+  /** The line that has the variant's stock, if that is not `line`. */
+  readonly stockLine?: number
   /** The stock when Souk exported the file. */
   readonly exportedStock?: ExportedStock | undefined
 }
@@ -106,6 +108,8 @@ export type FormatContext = {
    * unsupported format.
    */
   readonly isChosen: boolean
+  /** The fields whose columns staff have chosen. See `listChosenFields`. */
+  readonly chosenFields?: readonly string[]
   readonly timeZone: string
   /** The classes that the shop's tax rates have. */
   readonly taxClasses: readonly string[]

@@ -6,7 +6,7 @@
 import { mapValues } from 'es-toolkit/object'
 import type { ValueReader } from '#features/imports/csv/values.ts'
 import { type ColumnFields, labelFields } from '#http/core/csv/columns.ts'
-import type { Column, Header } from '#http/core/csv/table.ts'
+import { normalizeTitle, type Column, type Header } from '#http/core/csv/table.ts'
 import { msg } from '#http/core/ui/i18n/admin.ts'
 import { listMetafields } from './metafields.ts'
 
@@ -18,7 +18,7 @@ export const optionColumnsMin = 3
 /** The titles of the columns that are imported, apart from the option columns. */
 export const shopifyTitles = {
   handle: ['Handle', 'URL handle'],
-  title: ['Title'],
+  title: ['Title', 'Name', 'Product name'],
   description: ['Body (HTML)', 'Description', 'Body'],
   vendor: ['Vendor'],
   type: ['Type', 'Custom Product Type', 'Product Type'],
@@ -170,7 +170,12 @@ export function findShopifyColumns(header: Header, chosenMetafields?: string) {
     const [name, value] = getOptionTitles(index)
     if (!header.has(value)) return []
     const linkedTo = header.find(`Option${index + 1} Linked To`)
-    return [{ index, name: header.keep(name), value: header.keep(value), linkedTo }]
+    const column = header.keep(value)
+    // A column with a title of its own, such as `Size`, gives that title to its option.
+    const isTitled =
+      !header.has(name) && !/^(?:option\d+value)?$/.test(normalizeTitle(header.titles[column!]!))
+    const title = isTitled ? header.describe(column) : undefined
+    return [{ index, name: header.keep(name), value: column, linkedTo, title }]
   })
   // Use the weight column only if the file has no grams column. Next to a column whose title has a unit, the
   // column of units only says how Shopify displays the weight.

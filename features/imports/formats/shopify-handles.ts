@@ -9,12 +9,13 @@ import { handleSchema } from '#util/id-schemas.ts'
 import type { Handle } from '#util/ids.ts'
 import { withValues } from '#util/message.ts'
 import type { FileProduct, FormatContext, Rows } from './format.ts'
+import { fitOptions, keepTexts } from './lists.ts'
 import { UniqueHandles, deriveHandle, identifyBySku, keepSkuSpellings, listSkuOwners } from './names.ts'
 import { shopifyTitles, type ShopifyColumns, type Reading } from './shopify-columns.ts'
 
 /** Returns whether a file has SKUs, and a column that Souk can import for them. */
 export function isListBySku(header: Header): boolean {
-  const { sku, ...others } = shopifyTitles
+  const { sku, ...others } = { ...shopifyTitles, title: ['Title'] }
   return header.has('Variant SKU') || (header.has(sku) && header.has(Object.values(others).flat()))
 }
 
@@ -62,7 +63,7 @@ export function createIdentifier(columns: ShopifyColumns, context: FormatContext
       throw row.toError('the line looks like a total; if it is a product, give it a title and a SKU')
     hasSkus ||= row.isFilled(columns.sku)
     const title = row.text(columns.title)?.slice(0, 500)
-    const value = row.text(columns.options[0]?.value)
+    const value = columns.options.map((option) => row.text(option.value)).find(Boolean)
     // A row with a SKU, but without a title and an option value, can't be a new variant of the product above.
     const isOnlySku = !title && !value && row.isFilled(columns.sku)
     if (isOnlySku || listSkuOwners(context, row, columns.sku).length > 0) {
@@ -73,11 +74,11 @@ export function createIdentifier(columns: ShopifyColumns, context: FormatContext
     } else if (title) {
       // If a title occurs again in a row with an option value, the row is another variant of the earlier
       // product. Without an option value, the row is a separate product that has the same title.
-      const earlier = value && value !== singleVariantTitle ? byTitle.get(title) : undefined
+      const earlier = value && value !== singleVariantTitle ? byTitle.get(title.toLowerCase()) : undefined
       last = earlier ?? handles.claim(deriveHandle(title))
     }
     if (last === undefined) return readHandle(row, '')
-    if (title) byTitle.set(title, last)
+    if (title) byTitle.set(title.toLowerCase(), last)
     return last
   }
 }
@@ -112,28 +113,40 @@ function checkUnknownSkus({ variants }: FileProduct, before: ProductFields): voi
   }
 }
 
+/** What a file without handles may change in the products that it finds. */
+export type ListRules = {
+  /** True for a list of prices, stock or other values of variants, which leaves the products' texts alone. */
+  readonly keepsTexts: boolean
+  /** The fields whose columns staff have chosen. */
+  readonly chosen: readonly string[]
+}
+
 /**
  * Adapts rows without a handle to the product that they have found. SKUs keep their spelling. The product
  * keeps its title, because a list's titles describe variants in a supplier's words, as in "Shirt, size M".
  */
 export function fitToList(
-  { columns, values }: Reading,
+  reading: Reading,
   rows: Rows,
   product: FileProduct,
-  before: ProductFields | null,
+  { before, keepsTexts, chosen }: ListRules & { before: ProductFields | null },
 ): FileProduct {
-  if (before === null || rows[0].isFilled(columns.handle)) return product
+  const { columns, values } = reading
+  if (rows[0].isFilled(columns.handle)) return product
+  if (before === null) return fitOptions(reading, rows, product, before)
   checkUnknownSkus(product, before)
-  const spelled = keepSkuSpellings(product, before)
-  const { title, ...fields } = product.fields
-  if (title === undefined) return spelled
+  const spelled = fitOptions(reading, rows, keepSkuSpellings(product, before), before)
+  const fitted = keepsTexts ? keepTexts(reading, rows, spelled, { before, chosen }) : spelled
+  const { title, ...fields } = fitted.fields
+  if (title === undefined) return fitted
   // A whole product file may correct a title's spelling, and gives the order of the variants.
   const isSame = deriveHandle(title) === deriveHandle(before.title)
-  if (isSame && (columns.options.length > 0 || before.variants.length === 1)) return spelled
+  const isWhole = columns.options.some((option) => option.title === undefined) || before.variants.length === 1
+  if (isSame && isWhole && (!keepsTexts || chosen.includes('title'))) return fitted
   if (title !== before.title)
     values.ignore(
       rows.find((row) => row.isFilled(columns.title))!,
       columns.title,
     )
-  return { ...spelled, fields }
+  return { ...fitted, fields }
 }

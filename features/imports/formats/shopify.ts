@@ -18,6 +18,7 @@ import { tryParseJson } from '#util/json.ts'
 import { nested, withValues } from '#util/message.ts'
 import { metadataPatchSchema } from '#util/metadata.ts'
 import type { CsvFormat, FileProduct, Rows } from './format.ts'
+import { checkRepeatedOptions } from './lists.ts'
 import { readMetafields, toFeedMetadata, toWords } from './metafields.ts'
 import { checkOptionNames, readCategoryPath } from './names.ts'
 import { findShopifyColumns, shopifyTitles, type ShopifyColumns, type Reading } from './shopify-columns.ts'
@@ -387,10 +388,14 @@ function readProduct(reading: Reading, rows: Rows, before: ProductFields | null)
   if (head === undefined && before === null) throw rows[0].toError('the title is empty')
   for (const row of rows) if (row !== head) ignoreProductFields(reading, row, head)
   const variantRows = selectVariantRows(reading, rows)
-  const optionNames = columns.options.map(({ index, name, value }) => {
+  const optionNames = columns.options.map(({ index, name, value, title }) => {
     const given = rows.find((row) => row.isFilled(name))?.text(name)
     if (given !== undefined || !rows.some((row) => row.isFilled(value))) return given ?? ''
-    return before?.options[index]?.name ?? ''
+    const names = before?.options.map((option) => option.name) ?? []
+    const findName = (text = '') => names.find((one) => one.toLowerCase() === text.toLowerCase())
+    // A column whose title the product lacks, such as `Colour` for "Color", stands for the option at its place.
+    const isFree = !columns.options.some((other) => findName(other.title) === names[index])
+    return findName(title) ?? (isFree ? names[index] : undefined) ?? title ?? ''
   })
   checkOptionNames(rows[0], optionNames)
   const linked = optionNames.filter((_, at) =>
@@ -430,11 +435,22 @@ export const shopify: CsvFormat = (header, context) => {
   const isKnown = header.has(handle) || (header.has(title) && header.has(price)) || isListBySku(header)
   if (!isKnown) return null
   const columns = findShopifyColumns(header, context.metafields)
+  const isShopify = header.has(handle, 'Body (HTML)', 'Variant Price', 'Published on online store')
+  const hasVariantValues = (['price', ...attributeColumns] as const).some(
+    (name) => columns[name] !== undefined,
+  )
+  const keepsTexts = !isShopify && columns.sku !== undefined && hasVariantValues
+  const chosen = context.chosenFields ?? []
   return {
     numberColumns: numberFields.map((field) => columns[field]),
     dateColumns: [columns.saleStart, columns.saleEnd, columns.currentSaleEnd, columns.releaseDate],
     identify: createIdentifier(columns, context),
-    read: (rows, values, before) =>
-      fitToList({ columns, values }, rows, readProduct({ columns, values }, rows, before), before),
+    read: (rows, values, before) => {
+      const reading = { columns, values }
+      const given = readProduct(reading, rows, before)
+      const product = fitToList(reading, rows, given, { before, keepsTexts, chosen })
+      if (!isOwnExport(columns)) checkRepeatedOptions(product.variants, before)
+      return product
+    },
   }
 }

@@ -6,6 +6,7 @@
 import { mapValues } from 'es-toolkit/object'
 import type { ValueReader } from '#features/imports/csv/values.ts'
 import { type ColumnFields, labelFields } from '#http/core/csv/columns.ts'
+import { nameAmountColumns } from '#http/core/csv/currencies.ts'
 import { Header, type Column } from '#http/core/csv/table.ts'
 import { msg } from '#http/core/ui/i18n/admin.ts'
 import { listOptionFields } from './shopify-columns.ts'
@@ -223,7 +224,12 @@ export function translateWooHeader(given: Header): Header {
 export function isWooCommerce(header: Header): boolean {
   const has = (field: Field): boolean => header.has(titlesByField[field])
   const hasPrice = has('regularPrice') || has('salePrice')
-  if (!hasPrice && !(has('type') && has('name') && has('published'))) return false
+  // Many lists have a type, a name and a status. WooCommerce's export has no `Price`, and no `Status` unless
+  // all of its titles are the importer's field names.
+  const isList =
+    nameAmountColumns(header, ['Price']).has('Price') ||
+    (header.has('Status') && !header.has('Published', 'parent_id', 'stock_quantity', 'stock_status'))
+  if (!hasPrice && (isList || !(has('type') && has('name') && has('published')))) return false
   if (header.has('Title') && !has('name')) return false
   const hasOwnKey = has('name') || (has('sku') && has('regularPrice'))
   const hasShopifyValues = header.has('Variant Price', 'Price', 'Option1 Value')

@@ -70,5 +70,6 @@ export function withStock(reading: WooReading, parent: Row, variants: readonly V
     line: row.line,
     patch,
     stock: stocks.get(findSource(row)) ?? null,
+    stockLine: findSource(row).line,
   }))
 }

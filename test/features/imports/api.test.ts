@@ -70,7 +70,10 @@ describe('a dry run', () => {
           handle: 'new',
           line: 3,
           change: 'created',
-          fields: [{ field: 'variants.N.price', before: null, after: '100 USD' }],
+          fields: [
+            { field: 'status', before: null, after: 'active' },
+            { field: 'variants.N.price', before: null, after: '100 USD' },
+          ],
         },
       ],
     })

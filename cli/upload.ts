@@ -34,6 +34,8 @@ export type Upload = {
   readonly isDryRun: boolean
   /** Deletes the variants that the file does not name. */
   readonly deletesVariants?: boolean
+  /** Applies the unedited values of the shop's own export too. */
+  readonly restores?: boolean
   /** Leaves images at other hosts linked, instead of copying them. */
   readonly linksImages?: boolean
   /**
@@ -131,7 +133,7 @@ async function waitForImport(client: ClusterClient, response: Response): Promise
 /** Uploads the file. Returns null on a network error. */
 async function send(
   url: string,
-  { path, isDryRun, deletesVariants, linksImages, choice }: Upload,
+  { path, isDryRun, deletesVariants, restores, linksImages, choice }: Upload,
   headers: Readonly<Record<string, string>>,
   sizeBytes: number,
 ): Promise<Response | null> {
@@ -140,6 +142,7 @@ async function send(
   const flags = [
     isDryRun && 'dryRun=true&retain=true',
     deletesVariants && 'deleteVariants=true',
+    restores && 'restore=true',
     linksImages && 'copyImages=false',
     ...Object.entries(choice ?? {}).map(
       ([name, value]) => value !== null && `${name}=${encodeURIComponent(value)}`,

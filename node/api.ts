@@ -51,6 +51,8 @@ export function createApi({ parts, services }: ClusterNode<EssentialModules>) {
     /** The password hasher. It is shared with shoppers' accounts, so the same limits apply. */
     hasher: parts.hasher,
     self: { node: nodeConfig.node, url: nodeConfig.nodeUrl },
+    /** Returns the id of this cluster, or null before the node has joined one. A restore changes it. */
+    clusterId: () => stores.log.identity().clusterId,
     /** The clocks for everything that expires. They do not depend on this node's wall clock. */
     clusterTime: parts.clusterTime as ClusterTime,
     /** Returns whether the cluster has reached a feature level, so that no node runs an older release. */

@@ -172,6 +172,9 @@ export const command = defineCommand({
       help: 'import what a dry run of the last 30 minutes showed, and skip whatever has changed since',
     },
     'delete-variants': { help: 'delete the variants of its products that the file does not name' },
+    restore: {
+      help: 'go back to an export of this shop: apply its unedited values too, except for the stock',
+    },
     'link-images': { help: 'leave images at other hosts linked, instead of copying them' },
     by: { value: 'NAME', help: 'author shown in the catalog history' },
   },
@@ -182,6 +185,7 @@ export const command = defineCommand({
     const options = {
       isDryRun: flags.dryRun,
       deletesVariants: flags.deleteVariants,
+      restores: flags.restore,
       linksImages: flags.linkImages,
     }
     if (confirm === null && path === undefined) throw new UsageError('give a FILE, or --confirm ID')

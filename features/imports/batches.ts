@@ -19,7 +19,7 @@ import {
   previewBatch,
   type BatchResult as Result,
 } from './stock.ts'
-import { Warnings } from './warnings.ts'
+import { Warnings, type Warn } from './warnings.ts'
 
 /**
  * The most imported products per log entry. Applying a batch of this size blocks each node for about 10 ms.
@@ -167,6 +167,13 @@ export class ImportTally {
   rejectLine(error: unknown): null {
     if (!(error instanceof LineError)) throw error
     this.reject({ line: error.line, reason: error.reason })
+    return null
+  }
+
+  /** Counts a product for which nothing is sent, and adds the warnings that say why. */
+  leaveAlone(product: { handle: Handle; line: number }, warnings: readonly Parameters<Warn>[]): null {
+    this.counts.unchanged += 1
+    for (const [code, message] of warnings) this.warnings.add(code, message, product)
     return null
   }
 

@@ -15,6 +15,7 @@ import { conflict, rethrowUnless } from '#util/errors.ts'
 import type { VariantId } from '#util/ids.ts'
 import { formatCsvHeader, formatCsvProduct, type CsvLayout } from './csv/export.ts'
 import { formatExportedStock, type ExportedStock } from './exported-stock.ts'
+import { formatExportedValues } from './exported-values.ts'
 import { optionColumnsMin } from './formats/shopify-columns.ts'
 import { attributeCellsMax, attributeColumnsMax } from './limits.ts'
 
@@ -22,9 +23,9 @@ import { attributeCellsMax, attributeColumnsMax } from './limits.ts'
 const perTick = { countMax: 50, sizeBytesMax: 256 * 1024 }
 /**
  * The most bytes that the export of a variant or an image adds to twice its stored JSON: empty cells or
- * default values, and the stock.
+ * default values, the stock, and the note of the exported values.
  */
-export const rowSizeBytesMax = 600
+export const rowSizeBytesMax = 1_000
 /**
  * How long an export waits for a quorum of voters before it exports without stock levels. This is longer than
  * an election takes.
@@ -69,10 +70,12 @@ async function readLevels({ stock }: NodeApi, products: Product[], tracking: Tra
 
 function formatJsonLine(shop: AppContext, product: Product, levels: Levels, audience: Audience): string {
   const shown = toApiProduct(shop, product, audience)
+  const notes = formatExportedValues(product, shop.node.clusterId(), audience)
   for (const [index, { id }] of product.variants.entries()) {
     const stock = levels.get(id)
     if (stock !== undefined)
       Object.assign(shown.variants[index]!, { stock: stock.level, stockAtExport: formatExportedStock(stock) })
+    Object.assign(shown.variants[index]!, { valuesAtExport: notes[index] })
   }
   return `${JSON.stringify(shown)}\n`
 }
@@ -142,6 +145,11 @@ export async function exportCatalog(visit: AdminVisit, format: FileFormat): Prom
   const headers = staleHeaders({ stale: tracking === 'unknown' })
   const { isSmall, ...columns } = await survey(node, format)
   const read = () =>
-    exportChunks(visit.shop, format, { ...columns, audience: toAudience(visit.staff) }, tracking)
+    exportChunks(
+      visit.shop,
+      format,
+      { ...columns, cluster: node.clusterId(), audience: toAudience(visit.staff) },
+      tracking,
+    )
   return await sendImportable(visit, { stem: 'catalog', format, read, isSmall, headers })
 }

@@ -42,6 +42,7 @@ export async function receiveImport(
   options: ImportOptions,
 ): Promise<ImportTask> {
   const { type, key, deleteVariants: deletesVariants = false, copyImages: copiesImages = true } = options
+  const { restore: restores = false } = options
   const file = await Spool.open()
   const hasher = createHash('sha256')
   try {
@@ -62,6 +63,7 @@ export async function receiveImport(
     // so a retry on any node skips the batches that were already committed.
     const name = [requestKey, fileHash, deletesVariants, choice.kind, choice.columns]
       .concat(choice.language || [], choice.metafields ?? [], Object.values(tableChoiceSchema.parse(choice)))
+      .concat(restores ? 'restore' : [])
       .join('\0')
     const keyHash = hash('sha256', name)
 
@@ -78,7 +80,7 @@ export async function receiveImport(
           preview = { spools: new AsyncDisposableStack(), seen: [], versions: new Map() }
         }
         const tally = new ImportTally(shop.node.catalog.version(), needsPriorPrice(shop.node))
-        const options = { by, role, dryRun, keyHash, copiesImages, deletesVariants, choice }
+        const options = { by, role, dryRun, keyHash, copiesImages, deletesVariants, restores, choice }
         return await importFile(
           { ...options, shop, file: () => file.chunks(), preview, tally, onProgress },
           type,

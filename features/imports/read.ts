@@ -15,16 +15,20 @@ import { toProductPatch } from '#http/shop/catalog/product-input.ts'
 import { handleField, productPatchBody, variantPatchBody } from '#http/shop/catalog/schemas.ts'
 import { needsPriorPrice } from '#http/shop/catalog/shown-prices.ts'
 import { giftCardSetting } from '#node/shop/catalog/gift-cards.ts'
-import { productChangeSchema, type ProductPatch } from '#node/shop/catalog/product.ts'
+import { productChangeSchema, type ProductFields, type ProductPatch } from '#node/shop/catalog/product.ts'
 import { matchVariants } from '#node/shop/catalog/variant-matching.ts'
 import { variantsMax } from '#node/shop/catalog/variant.ts'
 import { stripBom } from '#util/bom.ts'
 import { rethrowUnexpected } from '#util/errors.ts'
 import { compiled, omitUndefined } from '#util/id-schemas.ts'
+import type { Handle } from '#util/ids.ts'
 import { atField, withValues, type Message } from '#util/message.ts'
 import { changeSizeBytesMax, type LineChange } from './batches.ts'
 import { readCsvProducts, type CsvOptions } from './csv/products.ts'
+import { selectEdits } from './export-edits.ts'
 import { parseExportedStock, selectStock } from './exported-stock.ts'
+import { markOrigin, parseExportedValues } from './exported-values.ts'
+import type { FileVariant } from './formats/format.ts'
 import { listChosenFields } from './kinds.ts'
 import { checkCount } from './limits.ts'
 import { reportCounts, type Run } from './run.ts'
@@ -48,6 +52,14 @@ export type Spooled = Translations & {
   count: number
 }
 
+/** The product in a line of JSON Lines. */
+type JsonProduct = {
+  readonly handle: Handle
+  readonly previousHandle: Handle | undefined
+  readonly fields: Omit<ProductPatch, 'variants'>
+  readonly variants: readonly FileVariant[]
+}
+
 /** Yield to the event loop after this many products. */
 const productsPerTick = 100
 /** The length limit of a line in a JSON Lines import. It is well above the size limit of a product. */
@@ -61,12 +73,23 @@ const exportedStockField = z
   )
   .transform(parseExportedStock)
 
+const exportedValuesField = z
+  .string()
+  .refine((note) => parseExportedValues(note) !== undefined, 'must stay as it was exported')
+  .transform(parseExportedValues)
+
 /** One line of a JSON Lines import. */
 export const productLine = productPatchBody.extend({
   handle: handleField,
   previousHandle: handleField.optional(),
   variants: z
-    .array(variantPatchBody.extend({ stock: stockField, stockAtExport: exportedStockField.optional() }))
+    .array(
+      variantPatchBody.extend({
+        stock: stockField,
+        stockAtExport: exportedStockField.optional(),
+        valuesAtExport: exportedValuesField.optional(),
+      }),
+    )
     .min(1)
     .max(variantsMax)
     .optional(),
@@ -77,7 +100,7 @@ export const productLine = productPatchBody.extend({
  * @throws `invalid-request` for a malformed file
  */
 async function* readCsvChanges(
-  { shop, choice, deletesVariants, tally }: Run,
+  { shop, choice, deletesVariants, restores, tally }: Run,
   csv: OpenedFile,
 ): AsyncGenerator<LineChange> {
   const { catalog, settings } = shop.node
@@ -88,6 +111,8 @@ async function* readCsvChanges(
     isChosen: (choice.kind ?? choice.columns) !== undefined,
     chosenFields: listChosenFields(csv.header, choice.columns),
     deletesVariants,
+    restores,
+    cluster: shop.node.clusterId(),
     currency: catalog.currency(),
     sellsGiftCards: settings.read(giftCardSetting).value.isMultiPurpose,
     current: (handle) => catalog.product(handle),
@@ -101,7 +126,8 @@ async function* readCsvChanges(
   yield* readCsvProducts(csv, rows, options, tally)
 }
 
-async function* readJsonLines({ shop, file, tally }: Run): AsyncGenerator<LineChange> {
+async function* readJsonLines(run: Run): AsyncGenerator<LineChange> {
+  const { shop, file, tally } = run
   const seen = new Set<string>()
   let line = 0
   for await (const raw of readLines(file(), 'the file', lineLengthMax)) {
@@ -110,13 +136,13 @@ async function* readJsonLines({ shop, file, tally }: Run): AsyncGenerator<LineCh
     if (line % productsPerTick === 0) await setImmediate()
     const text = line === 1 ? stripBom(raw) : raw
     if (text.trim() === '') continue
-    const product = parseJsonChange(text, shop)
+    const product = parseJsonProduct(text, line, shop)
     if ('reason' in product) tally.reject({ line, reason: product.reason })
-    else if (seen.has(product.change.handle))
-      tally.reject({ line, reason: 'the handle occurs twice in the file' })
+    else if (seen.has(product.handle)) tally.reject({ line, reason: 'the handle occurs twice in the file' })
     else {
-      checkCount(seen.add(product.change.handle).size)
-      yield { line, ...product }
+      checkCount(seen.add(product.handle).size)
+      const item = toJsonChange(run, product, line)
+      if (item !== null) yield item
     }
   }
 }
@@ -127,39 +153,73 @@ async function* readJsonLines({ shop, file, tally }: Run): AsyncGenerator<LineCh
  */
 function readStocks(
   { node: { catalog } }: AppContext,
-  { handle, previousHandle = handle, variants = [] }: z.output<typeof productLine>,
+  variants: readonly FileVariant[],
+  before: ProductFields | null,
 ): LineChange['stock'] {
   const findMatches = () =>
     matchVariants(
-      variants.map(({ id, sku, title, options }) => ({ id, sku, title, options })),
-      (catalog.product(previousHandle) ?? catalog.product(handle))?.variants ?? [],
+      variants.map(({ patch }) => patch),
+      before?.variants ?? [],
     )
   let matches: ReturnType<typeof findMatches> | undefined
-  return variants.map(({ id, stock, stockAtExport }, at) => {
-    const given = stock === null ? 'untracked' : (stock ?? null)
-    if (stockAtExport === undefined) return given
+  return variants.map(({ patch: { id }, stock, exportedStock }, at) => {
+    if (exportedStock === undefined) return stock
     const isKnown = id ? catalog.variantLabel(id).title !== '' : (matches ??= findMatches())[at] !== undefined
-    return selectStock(given, stockAtExport, !isKnown)
+    return selectStock(stock, exportedStock, !isKnown)
   })
 }
 
-/** Returns the line's change, or an error message. */
-function parseJsonChange(text: string, shop: AppContext): Omit<LineChange, 'line'> | { reason: Message } {
+/** Returns the line's product, or an error message. */
+function parseJsonProduct(text: string, line: number, shop: AppContext): JsonProduct | { reason: Message } {
   try {
     const parsed = parseInput(compiled(productLine), parseJson(text, 'the line'))
     if (!parsed.success) return { reason: describeFirstIssue(parsed.error) }
-    const { handle, previousHandle, variants, ...patch } = parsed.data
+    const { handle, previousHandle, variants: given, ...body } = parsed.data
     // As in a CSV file, a weight of 0 means no weight.
-    const withoutStock = variants?.map(({ stock: _stock, stockAtExport: _exported, ...variant }) =>
-      variant.weightGrams === 0 ? { ...variant, weightGrams: null } : variant,
+    const plain = given?.map(
+      ({ stock: _stock, stockAtExport: _level, valuesAtExport: _values, ...variant }) =>
+        variant.weightGrams === 0 ? { ...variant, weightGrams: null } : variant,
     )
-    const fields = toProductPatch({ ...patch, variants: withoutStock }, shop.node.catalog.currency())
-    const stock = readStocks(shop, parsed.data)
-    return { change: { op: 'merge', handle, ...omitUndefined({ previousHandle }), fields }, stock }
+    const { variants: patches = [], ...fields } = toProductPatch(
+      { ...body, variants: plain },
+      shop.node.catalog.currency(),
+    )
+    const variants = patches.map((patch, at): FileVariant => {
+      const { stock, stockAtExport: exportedStock, valuesAtExport: exportedValues } = given![at]!
+      return {
+        line,
+        patch,
+        stock: stock === null ? 'untracked' : (stock ?? null),
+        exportedStock,
+        exportedValues,
+      }
+    })
+    return { handle, previousHandle, fields, variants }
   } catch (error) {
     rethrowUnexpected(error)
     return { reason: error.source.message }
   }
+}
+
+/** Returns the change of a line, or null if there is nothing to send. */
+function toJsonChange({ shop, tally, restores }: Run, product: JsonProduct, line: number): LineChange | null {
+  const { handle, previousHandle } = product
+  const { catalog, clusterId } = shop.node
+  const exportedHandle = previousHandle ?? handle
+  const isExported = product.variants.some((one) => (one.exportedStock ?? one.exportedValues) !== undefined)
+  const before = isExported ? (catalog.product(exportedHandle) ?? catalog.product(handle)) : null
+  const warn: Warn = (code, message) => tally.warnings.add(code, message, { handle, line })
+  const edits = selectEdits(product, {
+    before,
+    origin: markOrigin(clusterId(), exportedHandle),
+    restores,
+    warn,
+  })
+  if (edits === null) return tally.leaveAlone({ handle, line }, [])
+  const variants = edits.variants.map(({ patch }) => patch)
+  const fields = { ...edits.fields, ...(variants.length > 0 && { variants }) }
+  const change = { op: 'merge', handle, ...omitUndefined({ previousHandle }), fields } as const
+  return { line, change, stock: readStocks(shop, edits.variants, before) }
 }
 
 function describeFirstIssue(error: z.ZodError): Message {

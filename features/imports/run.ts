@@ -24,6 +24,8 @@ export type Run = Sending &
     readonly choice: ColumnChoice
     /** If the file lists some variants of a product, the product's other variants are deleted. */
     readonly deletesVariants: boolean
+    /** The values of Souk's own export apply even if they were not edited. The stock is an exception. */
+    readonly restores: boolean
     /** A retained preview fills this, and its confirmation reads it. */
     readonly preview: Preview | undefined
     readonly onProgress: Parameters<ImportTask['run']>[0]

@@ -73,6 +73,9 @@ export const importQuery = dryRunQuery.extend({
   deleteVariants: flagSchema
     .optional()
     .describe('Delete the variants that the file does not name, of products for which it names some'),
+  restore: flagSchema
+    .optional()
+    .describe('Go back to this shop’s own export: apply its unedited values too, except for the stock'),
 })
 
 const kindField = z

@@ -169,7 +169,8 @@ test('export and import round-trip the catalog, and a dry run lists each differe
   expect(exported.json).toEqual({ file: file('all.csv'), stale: false })
   expect(statSync(file('all.csv')).mode & 0o777).toBe(0o600)
   writeFileSync(file('new.csv'), readFileSync(file('all.csv'), 'utf8').replace('129.99', '99.99'))
-  const dry = await souk('import', file('new.csv'), '--dry-run')
+  // With --restore, the shirt's unedited description is read too, and its script causes a warning.
+  const dry = await souk('import', file('new.csv'), '--dry-run', '--restore')
   expect(dry.text).toMatch(
     new RegExp(
       String.raw`lamp updated: variants\.LAMP\.price .* → .*\nwarning: .*script\.\n.*shirt\n.*--confirm .*\n` +

@@ -43,7 +43,12 @@ function ignoreRejection(work: () => unknown): void {
   }
 }
 
-const layout = { audience: 'staff', options: 1, attributes: new Map<string, number>() } as const
+const layout = {
+  audience: 'staff',
+  cluster: null,
+  options: 1,
+  attributes: new Map<string, number>(),
+} as const
 
 function rowsInMemory(): RowSpool {
   const lines: string[] = []
@@ -71,6 +76,8 @@ async function readProducts(csv: string): Promise<void> {
     taxClasses: [],
     nowMs: 0,
     deletesVariants: false,
+    restores: false,
+    cluster: null,
     isChosen: false,
   }
   const file = await openTable(() => toChunks(csv), { titles: knownTitles })

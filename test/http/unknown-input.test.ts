@@ -141,8 +141,6 @@ test('an import reports the columns that it ignores, and ignores no column of So
     'unchanged',
     'rejected',
     'catalogVersion',
-    // The shirt's description has a script.
-    'warnings',
   ])
 })
 

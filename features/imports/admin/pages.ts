@@ -52,6 +52,9 @@ function fileForm(): Html {
   const hint = t(
     'Choose an export of products, stock, customers or redirects from Shopify, WooCommerce or Souk, or your own list as CSV or .xlsx. You can also drop it on this page.',
   )
+  const restoreHint = t(
+    'For an export of this shop: also undo what has changed in the shop since, except for the stock. Otherwise only the cells that you have edited apply.',
+  )
   return html`<form
     method="post"
     action="${path}"
@@ -71,6 +74,8 @@ function fileForm(): Html {
       ${t('Delete variants that are not in the file')}
     </label>
     <small>${t('This affects only products for which the file has at least one variant.')}</small>
+    <label><input type="checkbox" name="restore" value="true" /> ${t('Go back to this export')}</label>
+    <small>${restoreHint}</small>
     <label
       ><input type="checkbox" name="copyImages" value="false" />
       ${t('Link to images instead of copying them')}</label

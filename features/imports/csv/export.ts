@@ -1,6 +1,7 @@
 /** Writes products as Shopify's classic CSV, in a form that is safe to open in a spreadsheet program. */
 
 import { formatExportedStock, type ExportedStock } from '#features/imports/exported-stock.ts'
+import { formatExportedValues } from '#features/imports/exported-values.ts'
 import {
   getOptionTitles,
   shopifyTitles,
@@ -44,6 +45,8 @@ type AttributeColumns = ReadonlyMap<string, number>
 /** The columns of an export. They depend on the audience, the number of options and the attributes. */
 export type CsvLayout = {
   readonly audience: Audience
+  /** The id of the cluster that writes the export. */
+  readonly cluster: string | null
   readonly options: number
   readonly attributes: AttributeColumns
 }
@@ -223,6 +226,7 @@ export function formatCsvProduct(
     throw new InvariantError(`${product.handle} gained options during the export`)
   const attributes = formatAttributes(product, layout.attributes)
   const fields = listFields(layout)
+  const notes = formatExportedValues(product, layout.cluster, layout.audience)
   const lines = Array.from({ length: Math.max(product.variants.length, product.images.length) }, (_, row) => {
     const variant = product.variants[row]
     const image = product.images[row]
@@ -231,6 +235,7 @@ export function formatCsvProduct(
       ...(row === 0 && { ...formatProduct(product), attributeOrder: attributes.order }),
       ...(variant && formatVariant(variant, digits)),
       ...(variant && formatStock(levels.get(variant.id))),
+      exportedValues: notes[row] ?? '',
       ...(image && {
         imageSrc: escapeText(image.src),
         imagePosition: String(row + 1),

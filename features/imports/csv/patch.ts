@@ -158,7 +158,7 @@ function findMatches({ variants }: FileProduct, known: readonly Variant[]): (Var
 function checkRepeatedSkus(variants: readonly FileVariant[]): void {
   const lines = new Map<string, number>()
   for (const { line, patch } of variants) {
-    if (!patch.sku || patch.options !== undefined || patch.title !== undefined) continue
+    if (!patch.sku || (patch.id ?? patch.options ?? patch.title) !== undefined) continue
     const first = lines.getOrInsert(patch.sku, line)
     if (first !== line)
       throw new LineError(

@@ -2,7 +2,9 @@
 
 import { setImmediate } from 'node:timers/promises'
 import type { ImportTally, LineChange } from '#features/imports/batches.ts'
+import { selectEditedCells } from '#features/imports/export-edits.ts'
 import { selectStock } from '#features/imports/exported-stock.ts'
+import { markOrigin } from '#features/imports/exported-values.ts'
 import { openFormat } from '#features/imports/formats/detect.ts'
 import type {
   FileProduct,
@@ -38,7 +40,14 @@ import { ValueReader, type FileValues } from './values.ts'
 export type RowSpool = Pick<Spool, 'appendLine' | 'lines'>
 
 /** What a CSV import needs to know about the shop and the request. */
-export type CsvOptions = FormatContext & { readonly currency: Currency; readonly deletesVariants: boolean }
+export type CsvOptions = FormatContext & {
+  readonly currency: Currency
+  readonly deletesVariants: boolean
+  /** The id of this cluster. */
+  readonly cluster: string | null
+  /** Whether the unedited cells of Souk's own export apply too. */
+  readonly restores: boolean
+}
 
 type SpooledRow = [RowOwner, RowArguments, language?: string]
 
@@ -185,7 +194,7 @@ function readProduct(
   copies: ReadonlyMap<string, Rows>,
   inFile: ReadonlyMap<Handle, number>,
 ): LineChange | null {
-  const { table, reader, tally, ignored, current, deletesVariants } = csv
+  const { table, reader, tally, ignored, current, deletesVariants, cluster, restores } = csv
   let isMalformed = false
   for (const row of rows) {
     const reason = checkRow(table, row)
@@ -203,11 +212,13 @@ function readProduct(
   const before = current(handle)
   try {
     const values = new ValueReader(csv, warn, ignored.add)
-    const product = keepVariantOrder(
+    const whole = keepVariantOrder(
       trackUnreadableStock(reader.read(rows, values, before), before, values),
       before,
     )
     values.checkErrorValues(rows)
+    const product = selectEditedCells(whole, { before, origin: markOrigin(cluster, handle), restores, warn })
+    if (product === null) return tally.leaveAlone({ handle, line }, warnings)
     const fields = toPatch(product, before, { line, warn, deletesVariants })
     // Only an existing variant has an id in the patch. A new variant gets all of its stock.
     const stock = product.variants.map(({ stock: given, exportedStock }, at) =>

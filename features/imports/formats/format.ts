@@ -2,6 +2,7 @@
 
 import type { ValueReader } from '#features/imports/csv/values.ts'
 import type { ExportedStock } from '#features/imports/exported-stock.ts'
+import type { ExportedValues } from '#features/imports/exported-values.ts'
 import type { FileKind } from '#features/imports/schemas.ts'
 import type { Warn, Warnings } from '#features/imports/warnings.ts'
 import type { EntryChange } from '#features/languages/write.ts'
@@ -26,6 +27,8 @@ export type FileVariant = {
   readonly stockLine?: number
   /** The stock when Souk exported the file. */
   readonly exportedStock?: ExportedStock | undefined
+  /** The other values when Souk exported the file. */
+  readonly exportedValues?: ExportedValues | undefined
 }
 
 /**

@@ -88,6 +88,8 @@ export const shopifyTitles = {
   /** A column that only Souk has. */
   releaseDate: ['Variant Release Date', 'Release date'],
   giftCard: ['Gift Card'],
+  /** A column that only Souk has. See `exported-values.ts`. */
+  exportedValues: ['Values At Export'],
 } as const
 
 /** The name of a field that Souk's export writes and its import reads. */

@@ -5,6 +5,7 @@
 
 import type { z } from 'zod'
 import { parseExportedStock, type ExportedStock } from '#features/imports/exported-stock.ts'
+import { parseExportedValues, type ExportedValues } from '#features/imports/exported-values.ts'
 import { parseBoolean, quote } from '#http/core/csv/cells.ts'
 import type { Row } from '#http/core/csv/table.ts'
 import { toPropertyKey } from '#http/shop/catalog/properties.ts'
@@ -353,6 +354,17 @@ function readExportedStock({ columns }: Reading, row: Row): ExportedStock | unde
   )
 }
 
+/** @throws LineError if the cell was changed, because the edits of the row are then unknown */
+function readExportedValues({ columns }: Reading, row: Row): ExportedValues | undefined {
+  const note = row.text(columns.exportedValues)
+  if (!note) return undefined
+  const exported = parseExportedValues(note)
+  if (exported !== undefined) return exported
+  throw row.toError(
+    'the column Values At Export was edited; undo that, or empty the cell to import the whole row',
+  )
+}
+
 /**
  * Reads a variant's stock, or returns null to leave it unchanged. As in Shopify, a quantity next to an empty
  * tracker cell means that the variant is not tracked. If both cells are empty, tracking is neither started
@@ -422,6 +434,7 @@ function readProduct(reading: Reading, rows: Rows, before: ProductFields | null)
       patch,
       stock: readStock(reading, row, exportedStock?.level === null),
       exportedStock,
+      exportedValues: readExportedValues(reading, row),
     }
   })
   const fields = head === undefined ? {} : readFields(reading, head, before)

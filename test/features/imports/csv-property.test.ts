@@ -2,6 +2,7 @@ import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { asAdmin, fetchFrom, openShop, startShop, type TestNode, type Json } from '#test/fixtures/shop.ts'
 import { cases } from '#test/harness/settings.ts'
+import { withoutNotes } from './importing-shop.ts'
 
 const currencies = ['USD', 'JPY', 'BHD']
 const word = fc
@@ -85,9 +86,9 @@ function buildProduct({ names: options, variants, ...rest }: Shape, currency: st
   }
 }
 
-/** Removes what differs between shops: versions, timestamps and variant ids. */
+/** Removes what differs between shops: versions, timestamps, variant ids, and the notes that name the shop. */
 function unstamped(lines: string): string {
-  return lines.replace(/"catalogVersion":\d+,"updatedAt":"[^"]*"|"id":"var_\w+"/g, '')
+  return withoutNotes(lines).replace(/"catalogVersion":\d+,"updatedAt":"[^"]*"|"id":"var_\w+"/g, '')
 }
 
 async function exported(app: TestNode, format = 'csv'): Promise<string> {
@@ -105,7 +106,7 @@ test('importing an export reproduces the catalog in an empty shop, and changes n
       fc.array(shape, { minLength: 1, maxLength: 16 }),
       fc.constantFrom(...currencies),
       async (shapes, currency) => {
-        const shops = await Promise.all([1, 2, 3].map(() => openShop({ nodeConfig: { currency } })))
+        const shops = await Promise.all([1, 2, 3].map((seed) => openShop({ seed, nodeConfig: { currency } })))
         const [source, target, third] = shops.map(({ app }) => app) as [TestNode, TestNode, TestNode]
         const products = shapes.map((one, index) => ({
           handle: `p${index}`,
@@ -118,7 +119,7 @@ test('importing an export reproduces the catalog in an empty shop, and changes n
         ).toMatchObject(created)
         const file = await exported(source)
         expect(await load(target, file)).toMatchObject(created)
-        expect(await exported(target)).toBe(file)
+        expect(unstamped(await exported(target))).toBe(unstamped(file))
         expect(unstamped(await exported(target, 'jsonl'))).toBe(unstamped(await exported(source, 'jsonl')))
         expect(await load(source, file)).toMatchObject(unchanged)
         const lines = await exported(source, 'jsonl')
@@ -126,6 +127,14 @@ test('importing an export reproduces the catalog in an empty shop, and changes n
         expect(unstamped(await exported(third, 'jsonl'))).toBe(unstamped(lines))
         expect(await load(source, lines, 'jsonl')).toMatchObject(unchanged)
         expect(await exported(source, 'jsonl')).toBe(lines)
+        // Each product gets the values of the next, and the old files undo none of that.
+        const rotated = products.map(({ handle }, at) => ({
+          ...products[(at + 1) % products.length],
+          handle,
+        }))
+        for (const { handle, ...json } of rotated)
+          await fetchFrom(source, `/api/admin/products/${handle}`, { method: 'PUT', headers: asAdmin, json })
+        expect(await load(source, file)).toMatchObject(unchanged)
         await Promise.all(shops.map(({ close }) => close()))
       },
     ),
@@ -134,7 +143,7 @@ test('importing an export reproduces the catalog in an empty shop, and changes n
 })
 
 test('a product with 2,048 variants round-trips', async () => {
-  const [{ app: source }, { app: target }] = await Promise.all([startShop(), startShop()])
+  const [{ app: source }, { app: target }] = await Promise.all([startShop(), startShop({ seed: 2 })])
   const variants = Array.from({ length: 2_048 }, (_, index) => ({
     sku: index % 2 === 0 ? null : 'SAME',
     options: { Width: `W${index % 64}`, Length: `L${index >> 7}` },
@@ -144,7 +153,7 @@ test('a product with 2,048 variants round-trips', async () => {
   const file = await exported(source)
   expect(await load(source, file)).toMatchObject({ unchanged: 1 })
   expect(await load(target, file)).toMatchObject({ created: 1 })
-  expect(await exported(target)).toBe(file)
+  expect(unstamped(await exported(target))).toBe(unstamped(file))
   const tooMany = await load(target, `${file}${file.split('\n').at(-2)}\n`)
   expect(tooMany['rejected']).toEqual([{ line: 2, reason: expect.stringContaining('2049 variants') }])
 })

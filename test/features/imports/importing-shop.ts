@@ -7,9 +7,12 @@ import type { Handle } from '#util/ids.ts'
 /** An import's report, or the problem of a refused file. */
 type Report = ImportResponse & { detail?: string; line?: number; column?: number }
 
+/** Each shop gets its own seed, so that an export tells them apart. */
+let shopCount = 0
+
 /** Starts an empty shop, with functions that import a file and read the result. */
 export async function startImportingShop(currency = 'USD') {
-  const { app } = await startShop({ nodeConfig: { currency } })
+  const { app } = await startShop({ seed: (shopCount += 1), nodeConfig: { currency } })
   const load = async (file: string | Uint8Array, query = '', type = 'text/csv'): Promise<Report> => {
     const body = new Uint8Array(Buffer.from(file))
     return JSON.parse(
@@ -36,4 +39,9 @@ export function listWarnings({ warnings = [] }: Report): string {
   return warnings
     .map(({ message, products }) => `${message} ${products.map(({ handle }) => handle).join()}`)
     .join('\n')
+}
+
+/** Removes the checksums of the values from an export. They change with the values, and name the shop. */
+export function withoutNotes(file: string): string {
+  return file.replaceAll(/was [a-z]+_[a-z._]+/g, '')
 }

@@ -1,7 +1,7 @@
 /** Files that name variants by SKU alone, and products that have no price. */
 
 import { describe, expect, test } from 'vitest'
-import { listWarnings, startImportingShop } from './importing-shop.ts'
+import { listWarnings, startImportingShop, withoutNotes } from './importing-shop.ts'
 
 const catalog = `ID,Type,SKU,Name,Regular price,Weight (g),Parent,Attribute 1 name,Attribute 1 value(s)
 1,variable,JAR,Jar,,300,,Size,"S, M"
@@ -19,9 +19,9 @@ test.each([
 ])('importing the price list %j changes one variant’s price and nothing else', async (file) => {
   const { load, exported } = await startImportingShop()
   await load(catalog)
-  const before = await exported()
+  const before = withoutNotes(await exported())
   expect(await load(file)).toMatchObject({ created: 0, updated: 1, rejected: [], variantsKept: 1 })
-  expect(await exported()).toBe(before.replace(',2.00,', ',9.00,'))
+  expect(withoutNotes(await exported())).toBe(before.replace(',2.00,', ',9.00,'))
 })
 
 test('a price list’s line is rejected if no variant or several variants have its SKU', async () => {
@@ -68,10 +68,10 @@ describe('a WooCommerce file with names', () => {
 
   test.each(['Schal', 'Mug'])('changes only the variant if its product is not called %s', async (name) => {
     const { load, exported } = await start()
-    const before = await exported()
+    const before = withoutNotes(await exported())
     const report = await load(`SKU,Name,Regular price,Description\nSC-1,${name},25,Warm\n`)
     expect(report).toMatchObject({ updated: 1, rejected: [], ignoredColumns: ['Name', 'Description'] })
-    expect(await exported()).toBe(before.replace(',20.00,', ',25.00,'))
+    expect(withoutNotes(await exported())).toBe(before.replace(',20.00,', ',25.00,'))
   })
 
   test('changes several variants of a product, although the rows name no parent', async () => {

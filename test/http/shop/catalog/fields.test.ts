@@ -103,8 +103,8 @@ async function write(app: TestNode, method: string, json: object): Promise<void>
   expect(status, text).toBeLessThan(300)
 }
 
-async function startEmptyShop(): Promise<TestNode> {
-  const { app } = await startShop()
+async function startEmptyShop(seed = 1): Promise<TestNode> {
+  const { app } = await startShop({ seed })
   await configure(app.node, { taxRates: [taxRate('US', '10'), taxRate('US', '5', { taxClass: 'reduced' })] })
   return app
 }
@@ -202,7 +202,7 @@ test.for(newerPaths)('%s is refused while the cluster may have nodes that can’
 
 /** Returns the product of an empty shop that has imported the export of a product with every example. */
 async function exportAndImport(format: string, type: string): Promise<Values> {
-  const [source, target] = await Promise.all([startFullShop(), startEmptyShop()])
+  const [source, target] = await Promise.all([startFullShop(), startEmptyShop(2)])
   const { text: body } = await fetchFrom(source, `/api/admin/export?format=${format}`, { headers: asAdmin })
   await fetchFrom(target, '/api/admin/import', { body, type, headers: asAdmin })
   return await read(target)

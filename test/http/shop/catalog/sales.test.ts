@@ -298,7 +298,7 @@ test('a sale can be scheduled by form, import or API, survives price changes, an
   const save = async (fields: { [name: string]: string }) =>
     await clerk.post(editor, { ...readFormFields((await clerk.get(editor)).text, 'product-edit'), ...fields })
   const load = (body: string, type = 'text/csv') =>
-    fetchFrom(app, '/api/admin/import', { headers: asAdmin, type, body })
+    fetchFrom(app, '/api/admin/import?restore=true', { headers: asAdmin, type, body })
   const download = async (format: string) =>
     (await fetchFrom(app, `/api/admin/export?format=${format}`, { headers: asAdmin })).text
   await put({ price: usd(10_000) })
@@ -383,7 +383,7 @@ test('a sale keeps its last day if its product is exported as CSV, deleted and i
   const { app, put, stored } = await setUp()
   const saleEndsAt = '2099-07-31T22:00:00.000Z'
   const load = (body: string) =>
-    fetchFrom(app, '/api/admin/import', { headers: asAdmin, type: 'text/csv', body })
+    fetchFrom(app, '/api/admin/import?restore=true', { headers: asAdmin, type: 'text/csv', body })
   await put({ price: usd(1_499), compareAtPrice: usd(1_900), saleEndsAt })
   const { text } = await fetchFrom(app, '/api/admin/export', { headers: asAdmin })
   await fetchFrom(app, '/api/admin/products/lamp', { method: 'DELETE', headers: asAdmin })

@@ -177,8 +177,9 @@ function count(replay: Replay): Counts {
   for (const [line, { quantity, requiresShipping }] of lines.entries()) {
     const { removed, cancelled, returned, awaited, restocked, discarded, givenBack } = getTally(replay, line)
     const left = quantity - removed - cancelled - returned
-    // A void could make a canceled order open again. Its units stayed credited and restocked, so none are `left`.
-    const unshipped = requiresShipping === false ? left : Math.min(left, quantity - removed - shipped[line]!)
+    // A void could make a canceled order open again. Its units stayed credited and restocked, so none are to ship.
+    const unshipped =
+      requiresShipping === false ? left : Math.max(0, quantity - removed - cancelled - shipped[line]!)
     const toShip = (counts.toShip[line] = isOpen(replay.status) ? unshipped : 0)
     counts.atCounter[line] = Math.min(waiting[line]!, left - toShip)
     counts.withCustomer[line] = left - toShip - counts.atCounter[line]

@@ -345,7 +345,7 @@ test('a Shopify product becomes a gift card only in a shop that has confirmed ho
     expect(json['isGiftCard']).toBe(isMultiPurpose || undefined)
   }
   const exported = (await callAdmin(app, 'export?format=csv')).text
-  expect(exported).toMatch(/^voucher,.*,TRUE$/m)
+  expect(exported).toMatch(/^voucher,.*,TRUE,was [^,]*$/m)
 })
 
 test('the product form marks a gift card', async () => {

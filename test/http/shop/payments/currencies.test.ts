@@ -118,7 +118,7 @@ test('the admin shows and parses the amounts of an order in forints without deci
   const form = readFormFields(text, 'paid')
   expect(form['amount']).toBe('52090')
   expect((await clerk.post(path, { ...form, reference: 'a', amount: '520.90' })).text).toContain(
-    'such as 12.',
+    'Enter a whole number.',
   )
   expect((await clerk.post(path, { ...form, reference: 'a' })).status).toBe(303)
   const tooMuch = { key: 'other-key', revision: '3', status: 'charged-back', reference: 'b', amount: '60000' }

@@ -184,7 +184,7 @@ describe('a failed payment', () => {
     await failPayment('debit')
     expect(await read()).toMatchObject({
       payBy,
-      history: [{}, {}, { isPaymentFailure: true }, { isPaymentFailure: true }],
+      history: [{}, {}, { kind: 'payment-failed' }, { kind: 'payment-failed' }],
     })
   })
 

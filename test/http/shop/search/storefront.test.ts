@@ -131,21 +131,23 @@ test('the search box enforces the maximum query length', async () => {
 test.each([
   ['1,000', '100000'],
   ['$1,000.50', '100050'],
-  ['1.000,5 €', '100050'],
+  ['1.000,5 $', '100050'],
   ['49.9', '4990'],
 ])('the typed price %j parses to %s cents', (typed, cents) => {
   expect(parseTypedFilters({ from: typed }, { code: 'USD', digits: 2 }).params).toEqual({ minPrice: cents })
 })
 
-test.each(['/products?from=abc', '/admin/products?to=-5', '/products?from=99999999999999999999'])(
-  'the mistyped price in %s shows the list with a notice',
-  async (path) => {
-    const { status, text } = await (await AdminClient.at((await stockedShop()).app)).get(path)
-    expect(status).toBe(200)
-    expect(text).toContain('The price filter was not applied')
-    expect(text).toContain('/products/lamp"')
-  },
-)
+test.each([
+  '/products?from=abc',
+  '/products?from=5%E2%82%AC',
+  '/admin/products?to=-5',
+  '/products?from=99999999999999999999',
+])('the mistyped price in %s shows the list with a notice', async (path) => {
+  const { status, text } = await (await AdminClient.at((await stockedShop()).app)).get(path)
+  expect(status).toBe(200)
+  expect(text).toContain('The price filter was not applied')
+  expect(text).toContain('/products/lamp"')
+})
 
 test('a search without results suggests categories, or offers to clear the filters', async () => {
   const { app } = await stockedShop()

@@ -58,7 +58,7 @@ describe('a return', needs(chromium), () => {
     await page.getByText('Cancel return request').click()
     await check(page, 'canceling')
     await page.getByRole('button', { name: 'Yes, cancel the request' }).click()
-    await page.getByText('Return request canceled').waitFor()
+    await page.getByRole('heading', { name: 'Return request canceled' }).waitFor()
     await page.getByText('Return or exchange items').click()
     await page.waitForURL(/\/return/)
     const tab = await page.context().newPage()

@@ -51,7 +51,7 @@ function copyWithoutFix(): string {
   const fix = '=== "IM"'
   const paths = globSync(join(copy, 'lib/*.js')).filter((path) => readFileSync(path).includes(fix))
   expect(paths, 'the chunks with the rule of node/shop/quotes/tax.ts').toHaveLength(1)
-  for (const path of paths) writeFileSync(path, readFileSync(path, 'utf8').replace(fix, '=== "nowhere"'))
+  for (const path of paths) writeFileSync(path, readFileSync(path, 'utf8').replaceAll(fix, '=== "nowhere"'))
   return copy
 }
 

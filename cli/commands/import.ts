@@ -87,6 +87,16 @@ function formatNotes(report: ImportResponse, isDryRun: boolean): string[] {
   return notes
 }
 
+/** Formats the questions of a dry run that have no answer, each with the flag that gives an answer. */
+function formatQuestions({ questions = [] }: ImportResponse): string[] {
+  return questions
+    .filter(({ answer }) => answer === null)
+    .flatMap((question) => [
+      `question: ${question.text}${question.count === 0 ? '' : `\n  ${formatSubjects(question)}`}`,
+      ...question.choices.map(({ id, label }) => `  --answers ${question.id}=${id}: ${label}`),
+    ])
+}
+
 function formatReport(report: ImportResponse, isDryRun: boolean): string {
   const { created, updated, unchanged, rejected, preview, diff = [] } = report
   const differences = diff.map(({ handle, line, change, fields }) => {
@@ -95,6 +105,7 @@ function formatReport(report: ImportResponse, isDryRun: boolean): string {
     )
     return `line ${line}: ${handle} ${change}${changes.length > 0 ? `: ${changes.join(', ')}` : ''}`
   })
+  const questions = formatQuestions(report)
   const rejections = rejected.map(({ line, reason }) => `line ${line} rejected: ${reason}`)
   const summary =
     `${report.kind ? `${report.kind}: ` : ''}${created} created, ${updated} updated, ` +
@@ -103,7 +114,10 @@ function formatReport(report: ImportResponse, isDryRun: boolean): string {
     ...abbreviate(differences),
     ...abbreviate(rejections),
     ...formatNotes(report, isDryRun),
-    preview && created + updated > 0 && `to import these changes, run: souk import --confirm ${preview}`,
+    ...questions,
+    questions.length > 0
+      ? 'to answer, repeat the dry run with --answers, and separate several answers with commas'
+      : preview && created + updated > 0 && `to import these changes, run: souk import --confirm ${preview}`,
     isDryRun ? `${summary}; nothing was changed` : summary,
   ]
     .filter(Boolean)
@@ -166,6 +180,10 @@ export const command = defineCommand({
       help: 'whether the subscribers in the file have agreed to get mail, or have left',
     },
     wording: { value: 'TEXT', help: 'how the subscribers gave their consent' },
+    answers: {
+      value: 'QUESTION=ANSWER,…',
+      help: "answer the questions of a dry run, as in stock=keep (default: the file's values apply)",
+    },
     'dry-run': { help: 'show what would change, without changing it' },
     confirm: {
       value: 'ID',
@@ -180,8 +198,19 @@ export const command = defineCommand({
   },
   async run({ flags, operands: [path] }) {
     const { kind, columns, language, consent, wording, confirm, by } = flags
-    const { sheet, encoding, decimalMark, dateOrder } = flags
-    const choice = { kind, columns, language, consent, wording, sheet, encoding, decimalMark, dateOrder }
+    const { sheet, encoding, decimalMark, dateOrder, answers } = flags
+    const choice = {
+      kind,
+      columns,
+      language,
+      consent,
+      wording,
+      sheet,
+      encoding,
+      decimalMark,
+      dateOrder,
+      answers,
+    }
     const options = {
       isDryRun: flags.dryRun,
       deletesVariants: flags.deleteVariants,

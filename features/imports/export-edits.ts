@@ -163,6 +163,29 @@ export function selectEdits(
   return { fields, variants }
 }
 
+/**
+ * Calls `select`, and first settles whose export the product is from. A note of another cluster that names
+ * one of the product's variants is from before a restore, or from a shop that was copied. Its unedited values
+ * may be old, or what staff want back. So `keepsShop` is asked, if the shop has other values.
+ */
+export function selectByOrigin<Selected>(
+  { variants }: Pick<Product, 'variants'>,
+  comparison: Comparison,
+  keepsShop: () => boolean,
+  select: (comparison: Comparison) => Selected,
+): Selected {
+  const { before, origin, restores } = comparison
+  const notes = variants.flatMap(({ exportedValues }) => exportedValues ?? [])
+  if (restores || before === null || notes.every((note) => note.origin === origin)) return select(comparison)
+  const ids = new Set(before.variants.map(({ id }) => mark(id)))
+  const related = notes.find(({ id }) => ids.has(id))
+  if (related === undefined || related.origin === origin) return select(comparison)
+  const adopted = { ...comparison, origin: related.origin }
+  let keptCount = 0
+  select({ ...adopted, warn: () => void (keptCount += 1) })
+  return select(keptCount > 0 && keepsShop() ? adopted : comparison)
+}
+
 function findProductMarks({ variants }: Product, { origin }: Comparison): ExportedValues['product'] {
   return variants.find(({ exportedValues: note }) => note?.origin === origin && note.product)?.exportedValues
     ?.product

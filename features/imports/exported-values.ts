@@ -94,7 +94,7 @@ function decode(text: string): number {
 }
 
 /** Returns a text that is the same for equal values. It is empty for null, false, and whatever is empty. */
-function toText(value: unknown): string {
+export function toText(value: unknown): string {
   if (typeof value === 'string') return normalizeCell(value)
   if (typeof value === 'number' || value === true) return String(value)
   if (typeof value !== 'object' || value === null) return ''

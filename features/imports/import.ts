@@ -15,6 +15,7 @@ import { importList, type ListReader } from './lists/list.ts'
 import { openRedirects } from './lists/redirects.ts'
 import { openSubscribers } from './lists/subscribers.ts'
 import { importProducts } from './product-import.ts'
+import { Questions } from './questions.ts'
 import type { OpenedFile } from './read.ts'
 import type { Preview, Run } from './run.ts'
 import {
@@ -61,15 +62,21 @@ export async function receiveImport(
   const createTask = ({ by, role }: Importer, choice: ColumnChoice, dryRun = false): ImportTask => {
     // Hash everything that identifies this import. The command ids of its batches are derived from the hash,
     // so a retry on any node skips the batches that were already committed.
-    const name = [requestKey, fileHash, deletesVariants, choice.kind, choice.columns]
-      .concat(choice.language || [], choice.metafields ?? [], Object.values(tableChoiceSchema.parse(choice)))
-      .concat(restores ? 'restore' : [])
-      .join('\0')
+    const reading = [fileHash, deletesVariants, choice.kind, choice.columns].concat(
+      choice.language || [],
+      choice.metafields ?? [],
+      Object.values(tableChoiceSchema.parse(choice)),
+    )
+    const name = [requestKey, ...reading].concat(restores ? 'restore' : [], choice.answers ?? []).join('\0')
+    const fileStamp = hash('sha256', reading.join('\0'), 'base64url').slice(0, 8)
     const keyHash = hash('sha256', name)
 
     const isRetained = dryRun && options.retain === true
+    // Answers add to how the file is read. Any other choice replaces that, and may lead to other questions.
     const next: ImportTask['next'] = (importer, other) =>
-      createTask(importer, other ?? choice, other !== undefined)
+      other?.answers === undefined
+        ? createTask(importer, other ?? choice, other !== undefined)
+        : createTask(importer, { ...choice, answers: other.answers }, true)
     return {
       type,
       by,
@@ -81,10 +88,13 @@ export async function receiveImport(
         }
         const tally = new ImportTally(shop.node.catalog.version(), needsPriorPrice(shop.node))
         const options = { by, role, dryRun, keyHash, copiesImages, deletesVariants, restores, choice }
-        return await importFile(
-          { ...options, shop, file: () => file.chunks(), preview, tally, onProgress },
+        const questions = new Questions(choice.answers)
+        const report = await importFile(
+          { ...options, shop, file: () => file.chunks(), fileStamp, preview, tally, questions, onProgress },
           type,
         )
+        const asked = dryRun ? questions.list() : []
+        return { ...report, ...(asked.length > 0 && { questions: asked }) }
       },
       async drop() {
         await Promise.all([file.close(), preview?.spools.disposeAsync()])

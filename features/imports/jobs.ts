@@ -51,6 +51,7 @@ function withoutDetails({ columns: _map, ...job }: ImportJob): ImportJob {
   const {
     diff: _diff,
     warnings: _warnings,
+    questions: _questions,
     ignoredColumns: _columns,
     ignoredValues: _values,
     ignoredDetails: _details,

@@ -25,7 +25,7 @@ import type { Handle } from '#util/ids.ts'
 import { atField, withValues, type Message } from '#util/message.ts'
 import { changeSizeBytesMax, type LineChange } from './batches.ts'
 import { readCsvProducts, type CsvOptions } from './csv/products.ts'
-import { selectEdits } from './export-edits.ts'
+import { selectByOrigin, selectEdits } from './export-edits.ts'
 import { parseExportedStock, selectStock } from './exported-stock.ts'
 import { markOrigin, parseExportedValues } from './exported-values.ts'
 import type { FileVariant } from './formats/format.ts'
@@ -37,6 +37,7 @@ import { Spool, readLines } from './spool.ts'
 import { type MergeChange, stockField } from './stock.ts'
 import { createTaxClassRule } from './tax-classes.ts'
 import type { Translations } from './translations.ts'
+import { checkUndoing, editsQuestion } from './undoing.ts'
 import type { Warn } from './warnings.ts'
 
 /** A CSV file or a workbook, with the kind of its content. */
@@ -100,7 +101,7 @@ export const productLine = productPatchBody.extend({
  * @throws `invalid-request` for a malformed file
  */
 async function* readCsvChanges(
-  { shop, choice, deletesVariants, restores, tally }: Run,
+  { shop, choice, deletesVariants, restores, tally, questions }: Run,
   csv: OpenedFile,
 ): AsyncGenerator<LineChange> {
   const { catalog, settings } = shop.node
@@ -112,6 +113,7 @@ async function* readCsvChanges(
     chosenFields: listChosenFields(csv.header, choice.columns),
     deletesVariants,
     restores,
+    keepsShop: (product) => questions.ask(editsQuestion, product) === 'keep',
     cluster: shop.node.clusterId(),
     currency: catalog.currency(),
     sellsGiftCards: settings.read(giftCardSetting).value.isMultiPurpose,
@@ -202,19 +204,23 @@ function parseJsonProduct(text: string, line: number, shop: AppContext): JsonPro
 }
 
 /** Returns the change of a line, or null if there is nothing to send. */
-function toJsonChange({ shop, tally, restores }: Run, product: JsonProduct, line: number): LineChange | null {
+function toJsonChange(
+  { shop, tally, restores, questions }: Run,
+  product: JsonProduct,
+  line: number,
+): LineChange | null {
   const { handle, previousHandle } = product
   const { catalog, clusterId } = shop.node
   const exportedHandle = previousHandle ?? handle
   const isExported = product.variants.some((one) => (one.exportedStock ?? one.exportedValues) !== undefined)
   const before = isExported ? (catalog.product(exportedHandle) ?? catalog.product(handle)) : null
   const warn: Warn = (code, message) => tally.warnings.add(code, message, { handle, line })
-  const edits = selectEdits(product, {
-    before,
-    origin: markOrigin(clusterId(), exportedHandle),
-    restores,
-    warn,
-  })
+  const edits = selectByOrigin(
+    product,
+    { before, origin: markOrigin(clusterId(), exportedHandle), restores, warn },
+    () => questions.ask(editsQuestion, { handle, line }) === 'keep',
+    (comparison) => selectEdits(product, comparison),
+  )
   if (edits === null) return tally.leaveAlone({ handle, line }, [])
   const variants = edits.variants.map(({ patch }) => patch)
   const fields = { ...edits.fields, ...(variants.length > 0 && { variants }) }
@@ -258,25 +264,38 @@ function hasReduction({ variants = [] }: ProductPatch): boolean {
   return variants.some(({ price, compareAtPrice }) => (compareAtPrice?.amount ?? 0) > (price?.amount ?? 0))
 }
 
+/** Yields the changes as they would be sent, each with the warnings of the rule for tax classes. */
+async function* readChanges(run: Run, csv: OpenedFile | null) {
+  const applyTaxClassRule = createTaxClassRule(run.shop)
+  for await (const item of csv ? readCsvChanges(run, csv) : readJsonLines(run)) {
+    const { change, warnings } = applyTaxClassRule(item.change)
+    const wanted: MergeChange = { ...change, ...(!run.deletesVariants && { keepsOtherVariants: true }) }
+    yield { ...item, change: wanted, warnings }
+  }
+}
+
+/** Returns an item as JSON. A product that is too large only with its stamps goes without them. */
+function formatLine(item: LineChange): string {
+  const text = JSON.stringify(item)
+  if (Buffer.byteLength(text) <= changeSizeBytesMax) return text
+  return JSON.stringify({ ...item, change: { ...item.change, stamps: undefined } })
+}
+
 /** Writes the valid changes of a file to `spooled`. `csv` is null for JSON Lines. */
 export async function spoolChanges(run: Run, csv: OpenedFile | null, spooled: Spooled): Promise<void> {
   const { shop, tally } = run
-  const applyTaxClassRule = createTaxClassRule(shop)
   // Looking up a redirect costs a hash and a query for each product, which a shop without any can skip.
   const hasRedirects = (await redirectsOf(shop).list({ limit: 1 })).items.length > 0
 
-  for await (const item of csv ? readCsvChanges(run, csv) : readJsonLines(run)) {
-    const { line, stock = [], stockLines, oldPaths } = item
-    const { change, warnings } = applyTaxClassRule(item.change)
+  for await (const item of checkUndoing(run, readChanges(run, csv))) {
+    const { line, change, stock = [], stockLines, oldPaths, warnings } = item
     const isNewAndReduced = hasReduction(change.fields) && !shop.node.catalog.hasProduct(change.handle)
-    const wanted = {
-      ...change,
-      ...(!run.deletesVariants && { keepsOtherVariants: true }),
-      ...(isNewAndReduced && { trustsCompareAtPrices: true }),
-    }
+    const wanted = { ...change, ...(isNewAndReduced && { trustsCompareAtPrices: true }) }
     const checked = compiled(productChangeSchema).safeParse(wanted)
     const stockPart = stock.some((one) => one !== null) && { stock, stockLines }
-    const text = checked.success ? JSON.stringify({ line, change: checked.data, ...stockPart }) : ''
+    const text = checked.success
+      ? formatLine({ line, change: checked.data as MergeChange, ...stockPart })
+      : ''
     if (!checked.success) tally.reject({ line, reason: describeFirstIssue(checked.error) })
     else if (Buffer.byteLength(text) > changeSizeBytesMax)
       tally.reject({ line, reason: 'the product is too large' })

@@ -3,6 +3,7 @@
 import type { ByteSource } from '#http/core/csv/encoding.ts'
 import type { Sending } from './batches.ts'
 import type { Importer, ImportTask } from './jobs.ts'
+import type { Questions } from './questions.ts'
 import type { ColumnChoice, ImportReport } from './schemas.ts'
 
 /** What the newest preview of a retained file leaves for its confirmation. */
@@ -26,6 +27,9 @@ export type Run = Sending &
     readonly deletesVariants: boolean
     /** The values of Souk's own export apply even if they were not edited. The stock is an exception. */
     readonly restores: boolean
+    /** Tells this file, read in this way, from others. */
+    readonly fileStamp: string
+    readonly questions: Questions
     /** A retained preview fills this, and its confirmation reads it. */
     readonly preview: Preview | undefined
     readonly onProgress: Parameters<ImportTask['run']>[0]

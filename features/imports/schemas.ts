@@ -8,6 +8,7 @@ import { dryRunQuery, flagSchema } from '#http/core/routes/request-schemas.ts'
 import { timeField, responseObject } from '#http/core/routes/response-schemas.ts'
 import { fieldChangeSchema } from '#http/shop/catalog/response-schemas.ts'
 import { formatMessage, type Message } from '#util/message.ts'
+import { answersField, type ImportQuestion } from './questions.ts'
 
 const fileKindField = z.enum(['products', 'woocommerce', 'customers', 'redirects', 'subscribers'])
 /**
@@ -57,6 +58,7 @@ export const columnChoiceSchema = z.object({
     ),
   ...consentFields,
   ...tableChoiceSchema.shape,
+  answers: answersField,
 })
 /** The kind and the columns that staff have chosen. */
 export type ColumnChoice = z.output<typeof columnChoiceSchema>
@@ -110,6 +112,15 @@ const importWarningSchema = responseObject('ImportWarning', {
  * A warning that something in a file was not imported in full, or that the import had to guess its meaning.
  */
 export type ImportWarning = Omit<z.output<typeof importWarningSchema>, 'message'> & { message: Message }
+
+const importQuestionSchema = responseObject('ImportQuestion', {
+  id: z.string().describe('Such as `stock` or `edits`. Later releases may ask other questions'),
+  text: z.string(),
+  choices: z.array(z.object({ id: z.string(), label: z.string() })),
+  answer: z.string().nullable().describe('The choice that `answers` names, or null'),
+  count: z.int().describe('The products concerned; 0 if the question is about the whole file'),
+  products: productsField.describe('The first 100 of them'),
+})
 
 const ignoredColumnSchema = responseObject('IgnoredColumn', {
   column: z.string(),
@@ -167,6 +178,10 @@ export const importResponse = responseObject('ImportAnswer', {
     .optional()
     .describe('For a file of products: which products lose which values'),
   warnings: z.array(importWarningSchema).optional(),
+  questions: z
+    .array(importQuestionSchema)
+    .optional()
+    .describe('For a dry run: what the file leaves open. Without an answer, the file’s values apply'),
   catalogVersion: z.int(),
   preview: z.string().optional().describe('For a dry run with `retain`: the id to confirm'),
   diff: z
@@ -187,20 +202,27 @@ export const importResponse = responseObject('ImportAnswer', {
 export type ImportResponse = z.output<typeof importResponse>
 
 /** The result of a finished import, with messages that the admin UI can translate. */
-export type ImportReport = Omit<ImportResponse, 'rejected' | 'warnings'> & {
+export type ImportReport = Omit<ImportResponse, 'rejected' | 'warnings' | 'questions'> & {
+  questions?: ImportQuestion[] | undefined
   rejected: { line: number; reason: Message }[]
   warnings?: ImportWarning[] | undefined
+}
+
+function formatQuestion({ text, choices, ...question }: ImportQuestion) {
+  const labeled = choices.map(({ id, label }) => ({ id, label: formatMessage(label) }))
+  return { ...question, text: formatMessage(text), choices: labeled }
 }
 
 /** Converts the report of an import or a bulk change to the API's response, with its messages in English. */
 export function formatReport<
   Rejected extends { reason: Message },
-  Report extends Pick<ImportReport, 'warnings'>,
->({ warnings, ...report }: Report & { rejected: Rejected[] }) {
+  Report extends Pick<ImportReport, 'warnings' | 'questions'>,
+>({ warnings, questions, ...report }: Report & { rejected: Rejected[] }) {
   return {
     ...report,
     rejected: report.rejected.map((one) => ({ ...one, reason: formatMessage(one.reason) })),
     ...(warnings && { warnings: warnings.map((one) => ({ ...one, message: formatMessage(one.message) })) }),
+    ...(questions && { questions: questions.map(formatQuestion) }),
   }
 }
 

@@ -85,7 +85,7 @@ async function readProducts(csv: string): Promise<void> {
   for await (const _ of readCsvProducts(
     { ...file, header },
     rowsInMemory(),
-    { ...options, kind: columns.kind },
+    { ...options, kind: columns.kind, keepsShop: () => false },
     new ImportTally(0),
   ));
 }

@@ -4,6 +4,7 @@ import { exportCatalog } from '#features/imports/catalog-export.ts'
 import { receiveImport } from '#features/imports/import.ts'
 import { getImportJobs } from '#features/imports/jobs.ts'
 import { importFormSizeBytesMax } from '#features/imports/limits.ts'
+import { hasOpenQuestion } from '#features/imports/questions.ts'
 import { toVisibleJob, columnChoiceSchema, type ImportJob, importQuery } from '#features/imports/schemas.ts'
 import { keepNotice } from '#features/languages/admin/keeping.ts'
 import { imageCopyProgress, refreshLink } from '#features/remote-images/admin.ts'
@@ -33,7 +34,9 @@ import { attempt } from '#http/core/ui/forms/submission.ts'
 import { readTableChoice } from '#http/core/ui/forms/table-choices.ts'
 import { msg, t, tLink } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
+import { invalidRequest } from '#util/field-errors.ts'
 import { choiceForms, consentFields } from './choices.ts'
+import { questionsForm, readAnswers } from './questions.ts'
 import { reportHtml, titledTable } from './report.ts'
 
 /** The script of the import page. */
@@ -202,6 +205,8 @@ function nextStepHtml(shop: AppContext, job: ImportJob): Html | '' {
   if (!dryRun) return paragraph(buttonLink(shop.hosts.homeHref, t('View shop')))
   if (importedAs !== undefined)
     return paragraph(tLink('This file has been <a>imported</a>.', importHref(importedAs)))
+  if (hasOpenQuestion(job.answer))
+    return paragraph(t('Answer first. Until then, the preview shows what the file’s values would change.'))
   const count = created + updated
   if (count === 0 && (job.answer?.redirectsCreated ?? job.answer?.translations) === undefined)
     return html`<p>${t('There is nothing to import.')} ${textLink(path, t('Choose another file'))}</p>`
@@ -243,7 +248,8 @@ function jobView(shop: AppContext, job: ImportJob, message: Content = ''): View 
     ${message} ${endedAt === null && progress}
     ${alert(problem === null || asksForSheet(job) ? null : toSentence(problem.message))}
     ${job.dryRun && state === 'failed' ? '' : countsHtml(job)} ${nextStepHtml(shop, job)}
-    ${choiceForms(job, href)} ${endedAt === null || job.dryRun || job.kind ? '' : imageCopyProgress()}
+    ${questionsForm(job, href)} ${choiceForms(job, href)}
+    ${endedAt === null || job.dryRun || job.kind ? '' : imageCopyProgress()}
     ${answer !== null && reportHtml(shop, answer, job.dryRun)}
     <p>${textLink('/admin/products', t('Products'))} · ${textLink(path, t('All imports'))}</p>
   </section>`
@@ -306,9 +312,15 @@ export const importPages = [
     const { kind, language, consent, wording, sheet } = form
     const columns = kind === undefined ? undefined : readColumnSelects(form)
     const chosen = { kind, columns, language, metafields, consent, wording, ...readTableChoice(form) }
-    const choice = (kind ?? sheet) === undefined ? undefined : check(columnChoiceSchema, chosen, 'form')
+    const answers = readAnswers(form)
+    const isConfirmed = (kind ?? sheet ?? answers) === undefined
+    const choice = isConfirmed ? undefined : check(columnChoiceSchema, { ...chosen, answers }, 'form')
 
-    const start = async () => seeOther(shop, importHref(await jobs.importPreviewed(preview, staff, choice)))
+    const start = async () => {
+      if (isConfirmed && hasOpenQuestion((await jobs.get(preview)).answer))
+        throw invalidRequest('answer the questions before you import the file')
+      return seeOther(shop, importHref(await jobs.importPreviewed(preview, staff, choice)))
+    }
     const expired = alert(t('This preview has expired. No changes were made. Upload the file again.'))
     return await attempt(start, async (message, { code }) => {
       if (code === 'not-found') return await importsView(shop, expired)

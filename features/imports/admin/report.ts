@@ -45,7 +45,7 @@ function redirectTable({ diff = [] }: ImportReport): Html[] {
 const productsShownMax = 20
 
 /** Renders the number of products or lines that a warning or a lost value affects, and the first few. */
-function subjectsHtml({ count, products }: Subjects, isDryRun: boolean): Html | '' {
+export function subjectsHtml({ count, products }: Subjects, isDryRun: boolean): Html | '' {
   if (count === 0) return ''
   const names = products.slice(0, productsShownMax).map(({ handle, line }, index) => {
     const name = handle && (isDryRun ? t('{handle} (line {line})', { handle, line }) : productLink(handle))

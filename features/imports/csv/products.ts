@@ -2,7 +2,7 @@
 
 import { setImmediate } from 'node:timers/promises'
 import type { ImportTally, LineChange } from '#features/imports/batches.ts'
-import { selectEditedCells } from '#features/imports/export-edits.ts'
+import { selectByOrigin, selectEditedCells } from '#features/imports/export-edits.ts'
 import { selectStock } from '#features/imports/exported-stock.ts'
 import { markOrigin } from '#features/imports/exported-values.ts'
 import { openFormat } from '#features/imports/formats/detect.ts'
@@ -47,6 +47,8 @@ export type CsvOptions = FormatContext & {
   readonly cluster: string | null
   /** Whether the unedited cells of Souk's own export apply too. */
   readonly restores: boolean
+  /** Asks whether the shop's values stay if an export from before a restore has other values. */
+  readonly keepsShop: (product: { handle: Handle; line: number }) => boolean
 }
 
 type SpooledRow = [RowOwner, RowArguments, language?: string]
@@ -217,7 +219,12 @@ function readProduct(
       before,
     )
     values.checkErrorValues(rows)
-    const product = selectEditedCells(whole, { before, origin: markOrigin(cluster, handle), restores, warn })
+    const product = selectByOrigin(
+      whole,
+      { before, origin: markOrigin(cluster, handle), restores, warn },
+      () => csv.keepsShop({ handle, line }),
+      (comparison) => selectEditedCells(whole, comparison),
+    )
     if (product === null) return tally.leaveAlone({ handle, line }, warnings)
     const fields = toPatch(product, before, { line, warn, deletesVariants })
     // Only an existing variant has an id in the patch. A new variant gets all of its stock.

@@ -204,6 +204,18 @@ function reportAddedVariants({ tables, index }: Batch, before: Product | undefin
   if (added.length > 0) tables.variants.addedByCommand.emit(added, [...earlier], index)
 }
 
+function recordImport(
+  { tables }: Batch,
+  change: ProductChange,
+  from: Handle,
+  named: readonly Variant[],
+): void {
+  if (from !== change.handle) tables.lastImports.copy(from, change.handle)
+  if (change.op !== 'merge' || change.stamps === undefined || !tables.supports({ level: 5 })) return
+  const ids = named.map(({ id }) => id)
+  tables.lastImports.record(change.handle, change.stamps, ids)
+}
+
 function put(
   batch: Batch,
   change: Exclude<ProductChange, { op: 'delete' }>,
@@ -257,6 +269,7 @@ function put(
   const replaced = isRenamed ? null : before
   if (!isUnchanged && !recordChange(batch, handle, replaced, after)) return rejected(handle, tooLarge)
   batch.accepted.set(change, merged.named)
+  recordImport(batch, change, previousHandle, merged.named)
   if (isUnchanged) return { handle, outcome: 'unchanged', ...counts }
   products.put(after.product, after.text, before?.product ?? null)
   reportAddedVariants(batch, before?.product, after.product)

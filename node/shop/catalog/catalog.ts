@@ -10,14 +10,19 @@ import { invalidRequest } from '#util/field-errors.ts'
 import { createPageSchema, handleSchema, omitUndefined, text } from '#util/id-schemas.ts'
 import type { CommandId, Handle, Sku, VariantId } from '#util/ids.ts'
 import { trackReads, trackValue } from '#util/read-set.ts'
-import { decodeProduct, parseProduct } from './canonical.ts'
+import { decodeProduct, parseProduct, parseStoredProduct } from './canonical.ts'
 import { writeCatalog } from './commands.ts'
+import { applyImageCopies } from './image-urls.ts'
+import { lastImportSchema, type LastImport } from './last-imports-table.ts'
+import { mergeFields } from './merge.ts'
 import {
+  catalogChangeItemsMax,
   catalogHistoryEntrySchema,
   type CatalogHistoryEntry,
   type CatalogChangeResult,
   type Product,
   type ProductChange,
+  type ProductFields,
   type CatalogVersionRecord,
 } from './product.ts'
 import type { Lines, ProductTable } from './products-table.ts'
@@ -55,6 +60,15 @@ const historyQuery = query('catalog-history', {
     cursor: text().max(500).optional(),
   }),
   response: createPageSchema(catalogHistoryEntrySchema),
+})
+
+/** A response ends once its rows have this size, so that it fits into one RPC frame. */
+const lastImportsSizeBytesMax = 1_000_000
+
+const lastImportsQuery = query('last-imports', {
+  level: 5,
+  request: z.object({ handles: z.array(handleSchema).max(catalogChangeItemsMax) }),
+  response: z.array(lastImportSchema.nullable()),
 })
 
 type CatalogOptions = Core<CatalogRows> & {
@@ -97,6 +111,9 @@ export class CatalogService {
     this.#options = options
     this.lines = this.#products = options.shop.products
     options.log.handleQuery(historyQuery, (request) => options.shop.history.page(omitUndefined(request)))
+    options.log.handleQuery(lastImportsQuery, ({ handles }) =>
+      options.shop.lastImports.list(handles, lastImportsSizeBytesMax),
+    )
   }
 
   hasProduct(handle: Handle): boolean {
@@ -236,6 +253,38 @@ export class CatalogService {
     })
     await this.#waitUntilApplied(options.ownVersion ?? value.version, localWaitMs)
     return value
+  }
+
+  /** Returns whether the cluster stores the `stamps` of a change. */
+  recordsImports(): boolean {
+    return this.#options.log.supports(lastImportsQuery)
+  }
+
+  /**
+   * Returns what files last gave each product, from a voter. It is null for a product that none has named.
+   * @throws SoukError `no-primary`
+   */
+  async listLastImports(handles: readonly Handle[]): Promise<(LastImport | null)[]> {
+    const lasts: (LastImport | null)[] = []
+    while (lasts.length < handles.length)
+      lasts.push(
+        ...(await this.#options.log.query(lastImportsQuery, { handles: handles.slice(lasts.length) })),
+      )
+    return lasts
+  }
+
+  /**
+   * Returns the fields that a change would give an existing product, before the rules of sales. New variants
+   * have a made-up id. Returns null if there is no such product, or the change does not fit it.
+   */
+  merge(change: Extract<ProductChange, { op: 'merge' }>): ProductFields | null {
+    const found =
+      this.#products.read(change.previousHandle ?? change.handle) ?? this.#products.read(change.handle)
+    if (!found) return null
+    let count = 0
+    const merged = mergeFields(change, found.product, () => `new${(count += 1)}` as VariantId)
+    if ('reason' in merged) return null
+    return applyImageCopies(merged.fields, parseStoredProduct(found.text).imageCopies).fields
   }
 
   /** Performs a dry run of the changes on the local replica. */

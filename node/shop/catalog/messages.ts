@@ -49,6 +49,7 @@ export const importPreviewedRpc = rpc('import-previewed', {
         encoding: text().max(40).optional(),
         decimalMark: text().max(40).optional(),
         dateOrder: text().max(40).optional(),
+        answers: text().max(2_000).optional(),
       })
       .optional(),
   }),

@@ -12,6 +12,7 @@ import { writeCatalog } from './commands.ts'
 import { CopyRequestTable } from './copy-requests-table.ts'
 import { HistoryTable, productEventTypes } from './history-table.ts'
 import { createImportFinder } from './import-finder.ts'
+import { LastImportTable } from './last-imports-table.ts'
 import { catalogPullRpc, catalogTopic, importJobsRpc, importPreviewedRpc } from './messages.ts'
 import { ProductTable } from './products-table.ts'
 import { observeProductRenames } from './renames.ts'
@@ -36,6 +37,7 @@ export const catalogModule = defineModule({
     former_variants: { scope: 'every-node', catalog: 'derived', scrub: false },
     catalog_history: 'voters',
     image_copy_requests: 'voters',
+    last_imports: 'voters',
   },
   migrations: {
     shop: [
@@ -81,6 +83,7 @@ export const catalogModule = defineModule({
         title TEXT NOT NULL
       );
       CREATE INDEX former_variants_by_sku ON former_variants (sku) WHERE sku IS NOT NULL;`,
+      { level: 5, additive: 'CREATE TABLE last_imports (handle TEXT PRIMARY KEY, json TEXT NOT NULL)' },
     ],
   },
   runningDigest: new URL('./digest.ts', import.meta.url),
@@ -91,6 +94,7 @@ export const catalogModule = defineModule({
       variants,
       history: new HistoryTable(database, events.createAppender(productEventTypes)),
       copyRequests: new CopyRequestTable(database),
+      lastImports: new LastImportTable(database),
     }
   },
   events: {

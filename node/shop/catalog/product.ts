@@ -7,6 +7,7 @@ import { focalPointSchema } from '#util/image.ts'
 import type { Message } from '#util/message.ts'
 import { metadataPatchSchema, metadataSchema } from '#util/metadata.ts'
 import { attributeSchema } from './attributes.ts'
+import { importStampsSchema } from './last-imports-table.ts'
 import {
   priceHistorySchema,
   variantPatchSchema,
@@ -156,6 +157,8 @@ export const productChangeSchema = z.discriminatedUnion('op', [
      * set this, because the product's price history is in the previous shop.
      */
     trustsCompareAtPrices: z.literal(true).optional(),
+    /** Set by the import of a file, from feature level 5. */
+    stamps: importStampsSchema.optional(),
     ifMatch: ifMatchSchema,
   }),
   /** Omitted fields get their defaults. Variants keep their ids. */

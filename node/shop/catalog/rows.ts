@@ -2,6 +2,7 @@ import type { CurrencyRows } from '#node/shop/currency/currency-table.ts'
 import type { SettingRows } from '#node/shop/settings/settings-table.ts'
 import type { CopyRequestTable } from './copy-requests-table.ts'
 import type { HistoryTable } from './history-table.ts'
+import type { LastImportTable } from './last-imports-table.ts'
 import type { ProductTable } from './products-table.ts'
 import type { VariantTable } from './variants-table.ts'
 
@@ -12,4 +13,5 @@ export type CatalogRows = SettingRows &
     readonly variants: VariantTable
     readonly history: HistoryTable
     readonly copyRequests: CopyRequestTable
+    readonly lastImports: LastImportTable
   }

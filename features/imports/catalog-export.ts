@@ -107,7 +107,7 @@ async function survey(node: NodeApi, format: FileFormat) {
   }
   const isSmall =
     sizeBytes + attributes.size * rowsCount <= importSizeBytesMax && rowsCount <= importProductsMax
-  return { options, attributes, isSmall }
+  return { options, attributes, isSmall, hasShippingClasses: node.shippingClasses.all.classes.length > 0 }
 }
 
 /** Yields the parts of the file. JSON Lines needs only the audience of the `layout`. */

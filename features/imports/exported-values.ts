@@ -52,6 +52,7 @@ export const variantColumns = {
   customsCode: 'customsCode',
   originCountry: 'originCountry',
   releaseDate: 'releaseDate',
+  shippingClass: 'shippingClass',
 } as const satisfies { [name in Exclude<keyof VariantPatch, 'id'>]: ShopifyField | null }
 
 /** The names of `productColumns`, in their order. */

@@ -33,6 +33,7 @@ import { listChosenFields } from './kinds.ts'
 import { checkCount } from './limits.ts'
 import { reportCounts, type Run } from './run.ts'
 import type { FileKind } from './schemas.ts'
+import { createShippingClassRule } from './shipping-classes.ts'
 import { Spool, readLines } from './spool.ts'
 import { type MergeChange, stockField } from './stock.ts'
 import { createTaxClassRule } from './tax-classes.ts'
@@ -121,6 +122,7 @@ async function* readCsvChanges(
     findBySku: (sku) => catalog.variantsBySkuInAnyCase(sku, 2).map((variant) => variant.handle),
     nowMs: shop.now(),
     timeZone,
+    hasShippingClasses: shop.node.shippingClasses.all.classes.length > 0,
     taxClasses: shop.node.quotes.taxClasses(),
     locale,
   }
@@ -264,13 +266,15 @@ function hasReduction({ variants = [] }: ProductPatch): boolean {
   return variants.some(({ price, compareAtPrice }) => (compareAtPrice?.amount ?? 0) > (price?.amount ?? 0))
 }
 
-/** Yields the changes as they would be sent, each with the warnings of the rule for tax classes. */
+/** Yields the changes as they would be sent, each with the warnings of the rules for tax and shipping classes. */
 async function* readChanges(run: Run, csv: OpenedFile | null) {
   const applyTaxClassRule = createTaxClassRule(run.shop)
+  const applyShippingClassRule = createShippingClassRule(run.shop)
   for await (const item of csv ? readCsvChanges(run, csv) : readJsonLines(run)) {
-    const { change, warnings } = applyTaxClassRule(item.change)
+    const taxed = applyTaxClassRule(item.change)
+    const { change, warnings } = applyShippingClassRule(taxed.change)
     const wanted: MergeChange = { ...change, ...(!run.deletesVariants && { keepsOtherVariants: true }) }
-    yield { ...item, change: wanted, warnings }
+    yield { ...item, change: wanted, warnings: [...taxed.warnings, ...warnings] }
   }
 }
 

@@ -13,8 +13,16 @@ const keptWarning =
 const draftWarning =
   'No tax rate has the class {name}, so its products are not put on sale. Add the rate under Settings → Tax, and then publish them.'
 
-/** Returns the change to import, and the warnings about its tax classes. */
-type TaxClassRule = (change: MergeChange) => { change: MergeChange; warnings: Message[] }
+/** Returns the change to import, and the warnings about it. */
+export type ChangeRule = (change: MergeChange) => { change: MergeChange; warnings: Message[] }
+
+/** Returns a change that does not put its product on sale, or null if the change would not do so anyway. */
+export function holdBack({ catalog }: AppContext['node'], change: MergeChange): MergeChange | null {
+  const { handle, previousHandle = handle, fields } = change
+  const before = catalog.productStatus(previousHandle) ?? catalog.productStatus(handle)
+  const publishes = before !== 'active' && (fields.status ?? before ?? 'active') === 'active'
+  return publishes ? { ...change, fields: { ...fields, status: before ?? 'draft' } } : null
+}
 
 function listRatedClasses({ quotes }: AppContext['node']): (string | null)[] {
   const lines = quotes.taxRules().postalRates.split('\n')
@@ -26,22 +34,19 @@ function listRatedClasses({ quotes }: AppContext['node']): (string | null)[] {
  * whose class has no rate, a new product becomes a draft. An existing product that is not on sale keeps its
  * status, so that importing the file twice doesn't publish it. A product that is on sale stays so.
  */
-export function createTaxClassRule({ node }: AppContext): TaxClassRule {
+export function createTaxClassRule({ node }: AppContext): ChangeRule {
   const isTaxed = chargesTax(node.quotes.checkoutSettings)
   let rated: (string | null)[] | undefined
   return (change) => {
-    const { handle, previousHandle = handle, fields } = change
-    const unrated = (fields.variants ?? []).filter(
+    const unrated = (change.fields.variants ?? []).filter(
       ({ taxClass }) => taxClass && findTaxClass((rated ??= listRatedClasses(node)), taxClass) === undefined,
     )
     if (unrated.length === 0) return { change, warnings: [] }
-    const before = node.catalog.productStatus(previousHandle) ?? node.catalog.productStatus(handle)
-    const publishes = before !== 'active' && (fields.status ?? before ?? 'active') === 'active'
-    const isHeld = isTaxed && publishes && unrated.some(({ taxable }) => taxable !== false)
+    const held = isTaxed && unrated.some(({ taxable }) => taxable !== false) ? holdBack(node, change) : null
     const names = [...new Set(unrated.map(({ taxClass }) => quote(taxClass!)))]
     return {
-      change: isHeld ? { ...change, fields: { ...fields, status: before ?? 'draft' } } : change,
-      warnings: names.map((name) => withValues(isHeld ? draftWarning : keptWarning, { name })),
+      change: held ?? change,
+      warnings: names.map((name) => withValues(held ? draftWarning : keptWarning, { name })),
     }
   }
 }

@@ -139,6 +139,12 @@ const previewResponse = responseObject('OrderPreview', {
   ...totalsFields,
   current: currentTotalsResponse.describe('What `lines` cost, without all that the order no longer has'),
   shippingOptions: z.array(shippingOptionResponse),
+  unroutedVariants: z
+    .array(z.string())
+    .optional()
+    .describe(
+      'The variants whose shipping class has no route with this method. The order is accepted anyway',
+    ),
   credited: moneyResponse.describe('The value of the returned items, or all credits of the edited order'),
   balance: moneyResponse.describe('What the customer then owes in all. Below 0, a refund is due'),
 })
@@ -177,7 +183,7 @@ function readBase({ shop, context }: AdminRequest) {
  * @throws `conflict` if saving the draft would be refused
  */
 async function preview(shop: AppContext, draft: Draft): Promise<JsonResult> {
-  const { lines, quote, current, shippingOptions, credited, balance, rejection, conversion } =
+  const { lines, quote, current, shippingOptions, credited, balance, rejection, conversion, unrouted } =
     await staffOrdersOf(shop).preview(draft)
   if (rejection !== null) throw conflict(rejection.problem, toErrorData(omitUndefined(rejection), 'pending'))
   const currency = conversion ?? shop.node.currency.own()
@@ -187,6 +193,7 @@ async function preview(shop: AppContext, draft: Draft): Promise<JsonResult> {
       ...serializeTotals(quote, currency),
       current: serializeCurrentTotals(current, currency),
       shippingOptions: shippingOptions.map((option) => serializeShippingOption(option, currency)),
+      unroutedVariants: unrouted && [...new Set(unrouted.map((line) => lines[line]!.variant))],
       credited: serializeMoney(credited, currency),
       balance: serializeMoney(balance, currency),
     },

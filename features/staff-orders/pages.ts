@@ -111,7 +111,7 @@ async function show(
   if (preview.rejection?.path === 'shippingMethod' && preview.shippingOptions.length > 0)
     preview = await staffOrdersOf(shop).preview({
       ...draft,
-      shippingMethod: preview.shippingOptions[0]!.name,
+      shippingMethod: (preview.quote.shippingMethod ?? preview.shippingOptions[0]!).name,
     })
   const view = await draftView({
     shop,

@@ -153,6 +153,7 @@ export type SharedContext = Pick<
     readonly isCopy: NodeApi['isCopy']
     readonly gateways: Pick<NodeApi['gateways'], 'listBrands'>
     readonly settings: Pick<NodeApi['settings'], 'read'>
+    readonly shippingClasses: Pick<NodeApi['shippingClasses'], 'all'>
     readonly quotes: Pick<
       NodeApi['quotes'],
       'settings' | 'checkoutSettings' | 'homeTaxRate' | 'listAdvertised' | 'listAdvertisedShipping'

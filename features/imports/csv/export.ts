@@ -25,18 +25,15 @@ type Cells = { [field in ShopifyField]?: string }
 const allFields = Object.keys(shopifyTitles) as ShopifyField[]
 /** The index in `allFields` at which the option columns are inserted: just before the SKU. */
 const optionsAt = allFields.indexOf('sku')
-/**
- * The index, from the end of `allFields`, at which the attribute columns are inserted. Later fields follow
- * the attributes, because programs may read columns by their position.
- */
-const attributesAt = allFields.indexOf('currentSaleEnd') - allFields.length
 
 /**
  * Returns the fields that an audience gets. A hidden cost has no column at all, because importing its empty
  * cells would remove the costs.
  */
-function listFields({ audience }: CsvLayout): ShopifyField[] {
-  return allFields.filter((field) => field !== 'cost' || audience === 'cost-readers')
+function listFields({ audience, hasShippingClasses = false }: CsvLayout): ShopifyField[] {
+  return allFields.filter((field) =>
+    field === 'shippingClass' ? hasShippingClasses : field !== 'cost' || audience === 'cost-readers',
+  )
 }
 
 /** The 0-based position of each name among the attribute columns. The map is in the order of the columns. */
@@ -47,6 +44,8 @@ export type CsvLayout = {
   readonly audience: Audience
   /** The id of the cluster that writes the export. */
   readonly cluster: string | null
+  /** Only a shop with a class gets their column. */
+  readonly hasShippingClasses?: boolean
   readonly options: number
   readonly attributes: AttributeColumns
 }
@@ -59,8 +58,17 @@ function quoteCell(cell: string): string {
   return /[",\r\n;\t]/.test(cell) ? `"${cell.replaceAll('"', '""')}"` : cell
 }
 
-/** Returns a line. `attributes` is the text of the attribute cells, each of which ends with its comma. */
-function formatLine(fields: readonly string[], options: readonly string[], attributes: string): string {
+/**
+ * Returns a line with a cell for each of the `names`. `attributes` is the text of the attribute cells, each of
+ * which ends with its comma. Later fields follow them, because programs may read columns by their position.
+ */
+function formatLine(
+  names: readonly ShopifyField[],
+  fields: readonly string[],
+  options: readonly string[],
+  attributes: string,
+): string {
+  const attributesAt = names.indexOf('currentSaleEnd') - names.length
   const cells = fields.toSpliced(optionsAt, 0, ...options).map(quoteCell)
   return `${cells.slice(0, attributesAt).join(',')},${attributes}${cells.slice(attributesAt).join(',')}\n`
 }
@@ -79,7 +87,7 @@ export function formatCsvHeader(layout: CsvLayout): string {
     keys.add(key)
     return `${quoteCell(escapeText(`${name} (product.metafields.souk.${key})`))},`
   })
-  return `\uFEFF${formatLine(titles, options.flat(), attributes.join(''))}`
+  return `\uFEFF${formatLine(listFields(layout), titles, options.flat(), attributes.join(''))}`
 }
 
 function formatBoolean(value: boolean): string {
@@ -148,6 +156,7 @@ function formatVariant(variant: Variant, digits: number): Cells {
     customsCode: formatCustomsCode(variant.customsCode ?? ''),
     originCountry: variant.originCountry ?? '',
     releaseDate: variant.releaseDate ?? '',
+    shippingClass: escapeText(variant.shippingClass ?? ''),
     ...(sale && {
       salePrice: formatMoney(sale.price),
       saleStart: sale.startsAt,
@@ -244,6 +253,7 @@ export function formatCsvProduct(
       }),
     }
     return formatLine(
+      fields,
       fields.map((field) => cells[field] ?? ''),
       formatOptions(product, row, layout.options),
       row === 0 ? attributes.text : ','.repeat(layout.attributes.size),

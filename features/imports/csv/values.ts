@@ -39,6 +39,7 @@ export type FileValues = {
   /** The classes that the shop's tax rates have. */
   readonly taxClasses: readonly string[]
   readonly sellsGiftCards?: boolean
+  readonly hasShippingClasses?: boolean
   /** The first ambiguous cell of each column. It stands for the others, so that a column gets one warning. */
   readonly ambiguities: Map<Column, Message>
 }
@@ -306,6 +307,14 @@ export class ValueReader {
     if (!text) return text === '' ? null : undefined
     if (!isExact && readTaxClass(text, this.#file.taxClasses) === null) return null
     return taxClassSchema.safeParse(text).data ?? this.skip(column, 'at most 60 characters long')
+  }
+
+  /** Reads a shipping class as the file spells it, but only in a shop that has one. See `shipping-classes.ts`. */
+  shippingClass(row: Row, column: Column): string | null | undefined {
+    const text = row.text(column)
+    if (this.#file.hasShippingClasses) return text === '' ? null : text
+    this.ignore(row, column)
+    return undefined
   }
 
   #customsCode(row: Row, column: Column): string | null | undefined {

@@ -118,6 +118,7 @@ export type FormatContext = {
   readonly taxClasses: readonly string[]
   /** Whether the merchant has confirmed how gift cards are taxed. */
   readonly sellsGiftCards?: boolean
+  readonly hasShippingClasses?: boolean
   /** The shop's own language. */
   readonly locale: string
   /** The language that staff chose for a file with several languages, in lowercase. */

@@ -90,6 +90,8 @@ export const shopifyTitles = {
   giftCard: ['Gift Card'],
   /** A column that only Souk has. See `exported-values.ts`. */
   exportedValues: ['Values At Export'],
+  /** A column that only Souk has. */
+  shippingClass: ['Variant Shipping Class', 'Shipping class'],
 } as const
 
 /** The name of a field that Souk's export writes and its import reads. */

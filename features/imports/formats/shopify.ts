@@ -340,6 +340,7 @@ function readVariant(reading: Reading, row: Row): VariantPatch {
     metadata: readJson(reading, row, 'variantMetadata', metadataPatchSchema),
     ...values.customs(row, columns),
     releaseDate: values.day(row, columns.releaseDate),
+    shippingClass: values.shippingClass(row, columns.shippingClass),
   }
 }
 

@@ -65,6 +65,9 @@ const translations = {
   originCountry: 'Meta: _manufacture_country|Meta: _country_of_origin|Country of origin',
   categories: 'Categories|Kategorien|Categorías|Categorie|Categorieën|Категории|category_ids',
   tags: 'Tags|Schlagwörter|Étiquettes|Etiquetas|Tag|Etichette|Метки|tag_ids',
+  shippingClass:
+    'Shipping class|Versandklasse|Classe d’expédition|Clase de envío|Classe di spedizione|Classe de entrega|' +
+    'Verzendklasse|Класс доставки|shipping_class_id',
   images: 'Images|Bilder|Imágenes|Immagini|Immagine|Imagens|Afbeeldingen|Изображения',
   parent: 'Parent|Übergeordnetes Produkt|Superior|Genitore|Ascendente|Hoofd|Родительский|parent_id',
   position: 'Position|Posición|Posizione|Posição|Positie|Позиция',
@@ -122,6 +125,7 @@ const afterWeight = {
   regularPrice: 7,
   categories: 8,
   tags: 9,
+  shippingClass: 10,
   images: 11,
   parent: 14,
   position: 20,

@@ -105,7 +105,7 @@ function readTaxClass(reading: WooReading, row: Row, parent: Row): VariantPatch[
 
 /**
  * Reads what a simple product and a variation have in common. A variation inherits its weight, its cost, its
- * tax status, its customs data and the measures of its unit price.
+ * tax status, its shipping class, its customs data and the measures of its unit price.
  */
 export function readVariant(reading: WooReading, row: Row, parent = row): VariantPatch {
   const { columns, values } = reading
@@ -133,6 +133,7 @@ export function readVariant(reading: WooReading, row: Row, parent = row): Varian
     taxable: taxStatus ? !/^(none|shipping)$/i.test(taxStatus) : undefined,
     requiresShipping: type ? !/virtual/i.test(type) : undefined,
     taxClass: readTaxClass(reading, row, parent),
+    shippingClass: values.shippingClass(inherited, columns.shippingClass),
     ...values.customs(inherited, columns),
     unitPriceMeasurement: values.measurement(inherited, {
       ...columns,

@@ -117,6 +117,8 @@ export const previewSchema = z.object({
   quote: quoteSchema,
   current: quoteSchema,
   shippingOptions: z.array(shippingOptionSchema),
+  /** The indexes of the `lines` whose shipping class has no route with the method. Absent if there are none. */
+  unrouted: z.array(z.int()).optional(),
   /**
    * For an exchange, the value of the returned items. For an edit, the sum of all the order's credits after
    * the edit.

@@ -25,6 +25,7 @@ import {
 } from '#node/shop/quotes/credits.ts'
 import { type Quote, type QuoteResult, getBuyerExemption } from '#node/shop/quotes/quote.ts'
 import { allocate, parsePercent, scale, wholePercent } from '#node/shop/quotes/rounding.ts'
+import { sumSurcharges } from '#node/shop/quotes/shipping-classes.ts'
 import {
   computeTotals,
   getDiscounted,
@@ -36,10 +37,13 @@ import { omitUndefined } from '#util/id-schemas.ts'
 import { divideDiscount, findInheritedCode, limitCode } from './discount.ts'
 import type { Subject } from './draft.ts'
 import { dropsTerms, findPromotion, listParts, type Part } from './parts.ts'
+import { editSurcharges } from './surcharges.ts'
 
 /** A draft with its prices. */
 export type PricedDraft = Pick<QuoteResult, 'shippingOptions' | 'shippingProblem'> & {
   readonly parts: readonly Part[]
+  /** The indexes of the parts whose shipping class has no route with the method. Staff are only warned of them. */
+  readonly unrouted: number[]
   /** The parts with their names and prices. */
   readonly lines: OrderRecord['lines']
   /** The items to store in the order. `targets` has the index of each part in `items.lines`. */
@@ -115,7 +119,17 @@ function quoteDraft(
     const listed = pricing.priceVariant(variant, { currency })
     const isPriceFinal = unitPrice !== undefined && formerPrice === undefined
     const isExcluded = findPromotion(base, part) !== undefined
-    return { variant, quantity, unitPrice: unitPrice ?? listed, isPriceFinal, isGift, isExcluded }
+    const old = findContinued(subject, part)
+    const orderedClass = old && (old.shippingClass ?? null)
+    return {
+      variant,
+      quantity,
+      unitPrice: unitPrice ?? listed,
+      isPriceFinal,
+      isGift,
+      isExcluded,
+      orderedClass,
+    }
   })
   const placed = base?.quote?.shippingMethod ?? undefined
   const { shippingMethod = placed?.name } = draft
@@ -124,17 +138,37 @@ function quoteDraft(
   // Extensions' checkout hooks don't run for staff, so the method would otherwise disappear.
   const shipping = placed?.code === undefined ? undefined : [placed]
   const offer = (exemption ?? shipping) && { exemption, shipping }
-  const choices = { destination, discount, shippingMethod, offer, currency, placed: base?.quote }
+  const choices = {
+    destination,
+    discount,
+    shippingMethod,
+    offer,
+    currency,
+    placed: base?.quote,
+    overridesFilters: true,
+  }
+  const routing = pricing.route(lines, choices)
+  const finish = (result: QuoteResult, surcharges = result.quote.surcharges ?? [], isRepriced = false) => {
+    const used = result.quote.shippingMethod
+    return { ...result, surcharges, isRepriced, unrouted: used === null ? [] : routing.listRefused(used) }
+  }
   const rated = pricing.quote(lines, choices)
-  const isFree =
-    draft.exchange || keepsShipping(tables, subject, discount) || isPromotedMethod(subject, shippingMethod)
-  const price = draft.shippingPrice ?? (isFree ? 0 : null)
-  if (price === null) return rated
+  const isKept = keepsShipping(tables, subject, discount)
+  const isFree = draft.exchange || isKept || isPromotedMethod(subject, shippingMethod)
+  if (draft.shippingPrice === undefined && !isFree) return finish(rated)
   const own = shippingMethod === undefined ? null : { name: shippingMethod, deliveryDays: null }
   const listed = rated.shippingProblem === null && rated.quote.shippingMethod
   const method = placed !== undefined && placed.name === shippingMethod ? placed : listed || own
-  if (method === null) return price === 0 ? rated : { ...rated, shippingProblem: 'no-rate' as const }
-  return pricing.quote(lines, { ...choices, ownShipping: { ...method, price } })
+  if (method === null)
+    return finish(draft.shippingPrice ? { ...rated, shippingProblem: 'no-rate' } : rated, [])
+  const quoteAt = (price: number) => pricing.quote(lines, { ...choices, ownShipping: { ...method, price } })
+  // A typed price is the whole price, and an exchange ships free.
+  if (draft.shippingPrice !== undefined || draft.exchange)
+    return finish(quoteAt(draft.shippingPrice ?? 0), [])
+  const today = routing.listSurcharges(method)
+  if (!isKept) return finish(quoteAt(sumSurcharges(today)), today)
+  const { surcharges, price } = editSurcharges(base!, routing.classIds, today)
+  return finish(quoteAt(price ?? 0), surcharges, price !== undefined)
 }
 
 /**
@@ -192,7 +226,10 @@ function describeLines(
     }
   })
   return planFulfillment(tables, added, subject.draft.today).lines.map(
-    ({ backordered: late = 0, requiresShipping, releaseDate, catalogPrice, isGift, ...line }, index) => {
+    (
+      { backordered: late = 0, requiresShipping, releaseDate, catalogPrice, isGift, shippingClass, ...line },
+      index,
+    ) => {
       const { quantity, origin, taken } = parts[index]!
       const old = findOld(parts[index]!)
       const waiting = Math.max(0, (old?.backordered ?? 0) - Math.max(0, (kept[origin] ?? 0) - taken))
@@ -206,6 +243,7 @@ function describeLines(
           isGift,
           releaseDate: old ? old.releaseDate : releaseDate,
           catalogPrice: old ? old.catalogPrice : catalogPrice,
+          shippingClass: old ? old.shippingClass : shippingClass,
         }),
       }
     },
@@ -315,21 +353,14 @@ function createConverter(from: Totals, { pricesIncludeTax, amountStep }: Totals)
   }
 }
 
-/**
- * Prices a draft's parts. In the result, `wanted` has the amounts that the order should end up with, and its
- * `shipping` is null if the shipping is unchanged. `start` has the order's amounts before the draft, with the
- * new discount code and shipping method.
- */
-function priceParts(tables: OrderRows, subject: Subject, own: AppliedDiscount | undefined) {
-  const edited = getEdited(subject)
-  const code = own ?? findInheritedCode(tables, subject)
-  const { quote: rated, isMoved, parts, ...offered } = planAndQuote(tables, subject, code)
-  const totals = getStart(subject, rated)
-  const convert = createConverter(rated, totals)
-  const prices = rated.lines.map(({ amount, quantity, rate }, index) =>
-    parts[index]!.unitPrice === undefined ? convert(amount / quantity, rate) : amount / quantity,
-  )
-  const priced = parts.map((part, index) => {
+/** Returns the parts with their amounts at these `prices`, their tax rates and their reductions. */
+function valueParts(
+  tables: OrderRows,
+  subject: Subject,
+  parts: readonly Part[],
+  { prices, rated, totals, isMoved }: { prices: number[]; rated: Totals; totals: Totals; isMoved: boolean },
+) {
+  return parts.map((part, index) => {
     const { variant, quantity, origin, staying } = part
     const isTaxedAnew =
       !findContinued(subject, part) || (isMoved && staying === 0 && tables.variants.get(variant) !== null)
@@ -342,6 +373,30 @@ function priceParts(tables: OrderRows, subject: Subject, own: AppliedDiscount | 
       reduction: Math.min(amount, scaleReduction(subject, part, prices[index]!)),
     }
   })
+}
+
+/**
+ * Prices a draft's parts. In the result, `wanted` has the amounts that the order should end up with, and its
+ * `shipping` is null if the shipping is unchanged. `start` has the order's amounts before the draft, with the
+ * new discount code and shipping method.
+ */
+function priceParts(tables: OrderRows, subject: Subject, own: AppliedDiscount | undefined) {
+  const edited = getEdited(subject)
+  const code = own ?? findInheritedCode(tables, subject)
+  const {
+    quote: rated,
+    isMoved,
+    isRepriced,
+    surcharges,
+    parts,
+    ...offered
+  } = planAndQuote(tables, subject, code)
+  const totals = getStart(subject, rated)
+  const convert = createConverter(rated, totals)
+  const prices = rated.lines.map(({ amount, quantity, rate }, index) =>
+    parts[index]!.unitPrice === undefined ? convert(amount / quantity, rate) : amount / quantity,
+  )
+  const priced = valueParts(tables, subject, parts, { prices, rated, totals, isMoved })
   const { shares, beside } = divideDiscount(tables, subject, priced, {
     discountCode: rated.discountCode,
     ...totals,
@@ -357,7 +412,10 @@ function priceParts(tables: OrderRows, subject: Subject, own: AppliedDiscount | 
   )
   const isShippingKept = keepsShipping(tables, subject, code)
   const shipping = rated.shipping.map(({ rate, amount }) => {
-    return { rate, amount: subject.draft.shippingPrice === undefined ? convert(amount, rate) : amount }
+    return {
+      rate,
+      amount: subject.draft.shippingPrice === undefined && !isRepriced ? convert(amount, rate) : amount,
+    }
   })
   const method = rated.shippingMethod && {
     ...rated.shippingMethod,
@@ -366,6 +424,7 @@ function priceParts(tables: OrderRows, subject: Subject, own: AppliedDiscount | 
   const {
     inheritedCode: _before,
     amountStep: _step,
+    surcharges: _surcharges,
     ...quoteFields
   } = edited?.quote === undefined || isMoved ? rated : edited.quote
   const start: Quote = {
@@ -375,7 +434,8 @@ function priceParts(tables: OrderRows, subject: Subject, own: AppliedDiscount | 
     ...(own === undefined && rated.discountCode !== null && { inheritedCode: rated.discountCode }),
     ...(promotions?.length && { promotions }),
     ...(!isShippingKept && omitUndefined({ waivedShipping: rated.waivedShipping })),
-    shippingMethod: isShippingKept ? (edited!.quote?.shippingMethod ?? null) : method,
+    ...(surcharges.length > 0 && { surcharges }),
+    shippingMethod: isShippingKept && !isRepriced ? (edited!.quote?.shippingMethod ?? null) : method,
   }
   return {
     parts,
@@ -383,10 +443,11 @@ function priceParts(tables: OrderRows, subject: Subject, own: AppliedDiscount | 
     lacksExemption: needsExemption(subject, parts, isMoved) && !rated.isBuyerExempt,
     changesTaxCountry: switchesTaxAddress(tables, edited, parts) && start.taxCountry !== rated.taxCountry,
     shippingOptions: offered.shippingOptions,
+    unrouted: offered.unrouted,
     shippingProblem: isShippingKept ? null : offered.shippingProblem,
     lines: describeLines(tables, subject, parts, prices),
     start,
-    wanted: { lines, shipping: isShippingKept ? null : shipping, taxes: rated.taxes },
+    wanted: { lines, shipping: isShippingKept && !isRepriced ? null : shipping, taxes: rated.taxes },
   }
 }
 

@@ -64,6 +64,7 @@ export class StaffOrderService {
         quote: items.quote,
         current,
         shippingOptions: [...shippingOptions],
+        ...(plan.unrouted.length > 0 && { unrouted: plan.unrouted }),
         credited,
         balance,
         rejection,

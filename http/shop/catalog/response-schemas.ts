@@ -66,6 +66,7 @@ export const variantResponse = z.object({
   customsCode: z.string().optional().describe('Staff only. The HS code, with any national digits'),
   originCountry: z.string().optional().describe('The country of origin, such as PT'),
   releaseDate: z.iso.date().optional().describe('Before this day, it is sold as a pre-order'),
+  shippingClass: z.string().optional().describe('The id of its shipping class'),
 } satisfies ShapeOf<ApiVariant>)
 
 const namedValues = z.array(z.object({ name: z.string(), values: z.array(z.string()) }))

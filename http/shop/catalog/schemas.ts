@@ -174,7 +174,12 @@ export const variantPatchBody = z.strictObject({
   taxClass: taxClassField.optional(),
   unitPriceMeasurement: measurementField.optional(),
   pricePerUnit: readOnlyField,
-  ...variantPatchSchema.pick({ customsCode: true, originCountry: true, releaseDate: true }).shape,
+  ...variantPatchSchema.pick({
+    customsCode: true,
+    originCountry: true,
+    releaseDate: true,
+    shippingClass: true,
+  }).shape,
   metadata: metadataField,
 } satisfies ShapeOf<ApiVariant>)
 /** A validated variant of a product body or patch. */

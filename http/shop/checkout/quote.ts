@@ -3,6 +3,7 @@ import type { AppContext, AppRequest } from '#http/core/context.ts'
 import { getCurrency } from '#http/core/currencies.ts'
 import { requestObject } from '#http/core/routes/request-schemas.ts'
 import { omitDelayedDelivery } from '#http/shop/carts/backorders.ts'
+import { describeBlockage, listBlockedItems } from '#http/shop/carts/blockage.ts'
 import { cardCodeField } from '#http/shop/carts/gift-cards.ts'
 import { translatePromotions } from '#http/shop/carts/promotions.ts'
 import { orderBody } from '#http/shop/orders/schemas.ts'
@@ -49,21 +50,26 @@ export async function quoteCart(request: AppRequest, cart: CartView, body: Quote
  * Returns why the quoted cart can't be shipped to `country` (by default the shop's own), or null if it can.
  */
 export function findShippingRefusal(
-  { node }: AppContext,
-  { shippingProblem, refusal }: CartQuote,
+  shop: AppContext,
+  quoted: CartQuote,
   country: string | undefined,
 ): z.output<typeof shippingRefusalResponse> | null {
+  const { shippingProblem, refusal, blockage } = quoted
   if (refusal !== undefined) return { reason: 'declined', message: refusal }
   if (shippingProblem === null) return null
-  if (shippingProblem === 'other-method') return { reason: 'method-unavailable' }
-  const settings = node.quotes.checkoutSettings
+  const named = blockage && {
+    message: describeBlockage(shop, quoted, country),
+    items: listBlockedItems(quoted).map(({ variant, sku, title }) => ({ variant, sku, title })),
+  }
+  if (shippingProblem === 'other-method') return { reason: 'method-unavailable', ...named }
+  const settings = shop.node.quotes.checkoutSettings
   const isServed = listShippingCountries(settings)?.includes(country ?? settings.country ?? '') ?? true
-  return { reason: isServed ? 'no-rate' : 'country-not-served' }
+  return { reason: isServed ? 'no-rate' : 'country-not-served', ...named }
 }
 
 /**
- * Returns the details for a `not-shippable` error after an order was refused: the reason, and the shipping
- * options that are available.
+ * Returns the details for a `not-shippable` error after an order was refused: the reason, the items that cause
+ * it, and the shipping options that are available.
  */
 export async function explainNotShippable(request: AppRequest, cart: CartView, body: QuoteBody) {
   const { shop } = request
@@ -73,7 +79,7 @@ export async function explainNotShippable(request: AppRequest, cart: CartView, b
   // shipping, so its code has already been accepted.
   const quoted = await shop.node.quotes.quote(cart, { ...toQuoteRequest(body), offer })
   return {
-    reason: findShippingRefusal(shop, quoted, body.contact?.country)?.reason ?? 'no-rate',
+    ...(findShippingRefusal(shop, quoted, body.contact?.country) ?? { reason: 'no-rate' }),
     shippingOptions: quoted.shippingOptions.map((option) => serializeShippingOption(option, currency)),
   }
 }

@@ -203,6 +203,26 @@ function toPricedContact({ shop }: Checkout, entered: Contact): Contact {
   return isBlank && quoteHooks.list(shop).length === 0 ? { ...entered, ...home } : entered
 }
 
+/**
+ * Returns whether the shopper has chosen the form's shipping method, and has not just left it preselected.
+ */
+export function hasChosenMethod({ shippingMethod, preselected }: FormValues): boolean {
+  return shippingMethod !== undefined && shippingMethod !== preselected
+}
+
+/**
+ * Returns the method for which to price the form. A pickup that was only preselected, as for another address,
+ * does not count as chosen if an item has a shipping class. The class may have removed all deliveries.
+ */
+function findWantedMethod({ shop: { node }, cart, typed }: Checkout): string | undefined {
+  const wanted = typed['shippingMethod']
+  const isLeftOver =
+    !hasChosenMethod(typed) &&
+    node.quotes.checkoutSettings.shippingRates.some(({ name, pickup }) => pickup && name === wanted) &&
+    cart.items.some(({ variant }) => node.shippingClasses.findForVariant(variant))
+  return isLeftOver ? undefined : wanted
+}
+
 /** Prices the cart for the form. A new code replaces the applied one only if it is valid, or adds a gift card. */
 export async function priceCheckout(checkout: Checkout): Promise<PricedCheckout> {
   const { shop, cart, typed } = checkout
@@ -212,7 +232,7 @@ export async function priceCheckout(checkout: Checkout): Promise<PricedCheckout>
   const choices = {
     contact: toPricedContact(checkout, destination),
     metadata,
-    shippingMethod: typed['shippingMethod'],
+    shippingMethod: findWantedMethod(checkout),
   }
   const newCode = shop.node.quotes.buysGiftCards(cart) ? null : readNewCode(typed)
   const applied = typed['step'] === 'remove' ? '' : findAppliedCode(checkout)

@@ -2,7 +2,6 @@
 
 import { html } from 'hono/html'
 import { hidden, paragraph, quietNotice, smallText, strongText, textLink } from '#http/core/ui/components.ts'
-import type { FormValues } from '#http/core/ui/forms/fields.ts'
 import { privateThumbnail } from '#http/core/ui/image.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { decidesTax } from '#http/shop/addresses/api-input.ts'
@@ -28,7 +27,7 @@ import { automaticDiscountsMax } from '#node/shop/discounts/discount.ts'
 import { listGiftVariants } from '#node/shop/quotes/best-quote.ts'
 import { findShippingRefusal } from './quote.ts'
 import { toShownCards, type Shown } from './shown.ts'
-import type { Checkout, PricedCheckout } from './state.ts'
+import { hasChosenMethod, type Checkout, type PricedCheckout } from './state.ts'
 
 /** Renders a radio button as a card. With an `id`, it keeps the focus when the script updates the form. */
 export function choiceCard(name: string, value: string, isChecked: boolean, label: Html, id = ''): Html {
@@ -37,18 +36,11 @@ export function choiceCard(name: string, value: string, isChecked: boolean, labe
   return html`<label class="choice inline">${input} ${label}</label>`
 }
 
-/**
- * Returns whether the shopper has chosen the form's shipping method, and has not just left it preselected.
- */
-export function hasChosenMethod({ shippingMethod, preselected }: FormValues): boolean {
-  return shippingMethod !== undefined && shippingMethod !== preselected
-}
-
 function shippingRefusalText({ shop, quoted, destination, typed }: PricedCheckout): string {
   const refusal = findShippingRefusal(shop, quoted, destination.country)
   if (refusal === null) return ''
-  if (refusal.reason === 'declined') return refusal.message ?? ''
   if (refusal.reason === 'method-unavailable' && !hasChosenMethod(typed)) return ''
+  if (refusal.reason === 'declined' || refusal.items) return refusal.message ?? ''
   return shop.i18n.t(`shipping.${refusal.reason}`, {
     country: countryName(shop.i18n, destination.country ?? ''),
     name: shop.i18n.translate(quoted.quote.shippingMethod?.name ?? '', 'shipping'),

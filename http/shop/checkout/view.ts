@@ -37,9 +37,8 @@ import { hasRatesByCity } from '#node/shop/quotes/checkout-settings.ts'
 import type { Shortage } from '#node/shop/stock/stock.ts'
 import { isGuest } from '#util/ids.ts'
 import { checkoutContactFields } from './slots.ts'
-import { newAddress, toAddressOptions, type Checkout, type PricedCheckout } from './state.ts'
+import { hasChosenMethod, newAddress, toAddressOptions, type Checkout, type PricedCheckout } from './state.ts'
 import {
-  hasChosenMethod,
   paymentRemark,
   paymentFields,
   discountFields,

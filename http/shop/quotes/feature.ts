@@ -8,12 +8,21 @@ import { generalPages } from './admin/general.ts'
 import { shippingPages } from './admin/shipping.ts'
 import { taxPages } from './admin/tax.ts'
 import { quoteProblemFields } from './schemas.ts'
+import { shippingClassRoutes } from './shipping-classes-api.ts'
 import { taxLimitRoutes } from './tax-limits.ts'
 
 /** A cart's totals, and the settings for checkout, shipping and tax. */
 export const quotesFeature = defineFeature({
   needs: [addressesFeature],
-  routes: [checkoutSettingsRoutes, taxImportRoute, taxLimitRoutes, generalPages, shippingPages, taxPages],
+  routes: [
+    checkoutSettingsRoutes,
+    taxImportRoute,
+    taxLimitRoutes,
+    shippingClassRoutes,
+    generalPages,
+    shippingPages,
+    taxPages,
+  ],
   menu: [
     { section: 'settings', position: 40, href: '/admin/checkout', label: msg('Checkout') },
     { section: 'settings', position: 60, href: '/admin/shipping', label: msg('Shipping') },

@@ -69,6 +69,10 @@ export const totalsFields = {
     .optional()
     .describe('Absent if there are none'),
   shipping: z.union([shippingOptionResponse, z.null()]),
+  shippingSurcharges: z
+    .array(z.object({ shippingClass: z.string(), name: z.string(), amount: moneyResponse }))
+    .optional()
+    .describe('The parts of the shipping price that are due to shipping classes'),
   taxes: taxesResponse,
   tax: moneyResponse,
   exemption: exemptionResponse,
@@ -104,7 +108,9 @@ export const choiceFields = {
     .min(1)
     .max(shippingMethodLengthMax)
     .optional()
-    .describe('The `name` of a shipping option. Defaults to the first'),
+    .describe(
+      'The `name` of a shipping option. Defaults to the first, but a shipping class never makes a pickup the default',
+    ),
   discountCode: z
     .string()
     .overwrite(normalizeCode)
@@ -129,7 +135,11 @@ export const shippingRefusalResponse = responseObject('ShippingRefusal', {
       'No rate has the country; none covers this address, weight and value; the chosen method does not; ' +
         'or an extension refuses the order',
     ),
-  message: z.string().optional().describe('declined: the reason, for the shopper'),
+  message: z.string().optional().describe('The reason, for the shopper. Set with declined, and with `items`'),
+  items: z
+    .array(z.object({ variant: z.string(), sku: z.string().nullable(), title: z.string() }))
+    .optional()
+    .describe('The items that can’t go to this address, or not by the chosen method, or not together'),
 })
 
 /** The extra fields of the error responses `discount-invalid` and `not-shippable`. */
@@ -140,6 +150,7 @@ export const quoteProblemFields = {
     .optional()
     .describe('discount-invalid, not-shippable'),
   message: shippingRefusalResponse.shape.message,
+  items: shippingRefusalResponse.shape.items,
   shippingOptions: z
     .array(shippingOptionResponse)
     .optional()

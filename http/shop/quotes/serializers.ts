@@ -2,7 +2,7 @@ import { sumBy } from 'es-toolkit/math'
 import type { AppContext } from '#http/core/context.ts'
 import { serializeMoney } from '#http/core/routes/money.ts'
 import { getReason, type OrderExemption } from '#node/shop/quotes/exemption.ts'
-import { listCurrentPromotions, type Quote } from '#node/shop/quotes/quote.ts'
+import { listCurrentPromotions, listCurrentSurcharges, type Quote } from '#node/shop/quotes/quote.ts'
 import type { ShippingOption } from '#node/shop/quotes/shipping.ts'
 import { sumTax, type TaxLine } from '#node/shop/quotes/totals.ts'
 import type { Currency } from '#util/currencies.ts'
@@ -37,6 +37,7 @@ export function serializeTotals(quote: Quote, currency: Currency) {
   // Sum the shipping amounts instead of using the method's price. After staff have edited an order, it may
   // have been charged for two shipping methods, one of which was credited.
   const price = sumBy(quote.shipping, ({ amount }) => amount)
+  const surcharges = listCurrentSurcharges(quote)
   return {
     pricesIncludeTax,
     subtotal: serializeMoney(quote.subtotal, currency),
@@ -52,6 +53,9 @@ export function serializeTotals(quote: Quote, currency: Currency) {
       })),
     }),
     shipping: shippingMethod && serializeShippingOption({ ...shippingMethod, price }, currency),
+    ...(surcharges.length > 0 && {
+      shippingSurcharges: surcharges.map((one) => ({ ...one, amount: serializeMoney(one.amount, currency) })),
+    }),
     taxes: serializeTaxes(taxes, currency),
     tax: serializeMoney(sumTax(taxes), currency),
     ...(exemption && { exemption: serializeExemption(exemption) }),

@@ -3,7 +3,8 @@ import { html } from 'hono/html'
 import { strongText, type Fact, factList } from '#http/core/ui/components.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
-import { listCurrentPromotions, type Quote } from '#node/shop/quotes/quote.ts'
+import { listCurrentPromotions, listCurrentSurcharges, type Quote } from '#node/shop/quotes/quote.ts'
+import { sumSurcharges } from '#node/shop/quotes/shipping-classes.ts'
 import { getAdjustment, listNamedTaxes } from '#node/shop/quotes/totals.ts'
 
 /** The admin omits `translate`, because staff read the stored names of taxes and shipping methods. */
@@ -44,7 +45,8 @@ export function listTotals(
   const reduction = code ? sumBy(quote.lines, (line) => line.reduction ?? 0) : quote.discount
   const given = quote.discount - reduction
   if (code && (given > 0 || (code.value.type === 'free-shipping' && quote.lines.length > 0))) {
-    const withoutAmount = shippingMethod?.price === 0 ? 'totals.freeShipping' : 'totals.noEffect'
+    const unwaived = quote.waivedShipping && quote.surcharges ? 'totals.onlySurcharge' : 'totals.noEffect'
+    const withoutAmount = shippingMethod?.price === 0 ? 'totals.freeShipping' : unwaived
     const value = given === 0 ? i18n.t(withoutAmount) : minus(given)
     added.push({ label: i18n.t('totals.discount', { code: code.code }), value })
   }
@@ -52,9 +54,16 @@ export function listTotals(
   if (byStaff > 0) added.push({ label: i18n.t('sheet.reduction'), value: minus(byStaff) })
   if (shippingMethod !== null) {
     const name = translate(shippingMethod.name, 'shipping')
-    const price = sumBy(quote.shipping, ({ amount }) => amount)
+    const surcharges = listCurrentSurcharges(quote)
+    const price = sumBy(quote.shipping, ({ amount }) => amount) - sumSurcharges(surcharges)
     const value = price === 0 ? i18n.t('totals.free') : money(price)
-    added.push({ label: i18n.t('totals.shipping', { name }), value })
+    // The surcharges have rows of their own, so that a shopper sees why an order above the threshold pays.
+    if (surcharges.length === 0 || price > 0)
+      added.push({ label: i18n.t('totals.shipping', { name }), value })
+    for (const one of surcharges) {
+      const values = { method: name, name: translate(one.name, 'shipping') }
+      added.push({ label: i18n.t('totals.surcharge', values), value: money(one.amount) })
+    }
   }
   const adjustment = getAdjustment(quote)
   if (adjustment < 0) added.push({ label: i18n.t('pay.credited'), value: minus(-adjustment) })

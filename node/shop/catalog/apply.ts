@@ -31,6 +31,7 @@ import type {
 } from './product.ts'
 import type { CatalogRows } from './rows.ts'
 import { applySaleRules } from './sales.ts'
+import { checkShippingClasses } from './shipping-class.ts'
 import { validateFields, type Rejection } from './validation.ts'
 import { exceedsPriorPrice, formatVariantId, type Variant } from './variant.ts'
 
@@ -236,7 +237,10 @@ function put(
   const rejection = validateFields(handle, fields, batch.currency, (id) =>
     owned.has(id) ? null : variants.findOwner(id),
   )
-  const refusal = rejection ?? checkGiftCard(batch.tables, before?.product, fields)
+  const refusal =
+    rejection ??
+    checkGiftCard(batch.tables, before?.product, fields) ??
+    checkShippingClasses(batch.tables, before?.product, fields)
   if (refusal !== null) return rejected(handle, refusal)
   const earlier = before && { product: before.product, histories: readPriceHistories(before.stored) }
   const trustsCompareAtPrices = change.op === 'merge' && change.trustsCompareAtPrices === true

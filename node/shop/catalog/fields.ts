@@ -78,6 +78,7 @@ export const variantRules: Rules<Variant> = {
   customsCode: 'private',
   originCountry: untranslated,
   releaseDate: untranslated,
+  shippingClass: untranslated,
 }
 
 /** The rules of a product or a variant, for code that treats all fields alike. */

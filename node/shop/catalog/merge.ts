@@ -101,6 +101,25 @@ const newVariant = { sku: null, options: {}, ...variantDefaults }
 const productNames = Object.keys(productFieldsSchema.shape)
 const variantNames = Object.keys(variantPatchSchema.shape)
 
+/**
+ * Gives each new variant whose patch names no shipping class the class that the product's other variants share.
+ * Otherwise a program that does not know of classes would add a paddle that ships like a sock.
+ */
+function inheritShippingClass(
+  named: Variant[],
+  heirs: ReadonlySet<Variant>,
+  kept: readonly Variant[],
+  before: readonly Variant[],
+): Variant[] {
+  if (heirs.size === 0 || before.length === 0) return named
+  const staying = [...named.filter((variant) => !heirs.has(variant)), ...kept]
+  const [shippingClass, ...more] = new Set(
+    (staying.length > 0 ? staying : before).map((one) => one.shippingClass),
+  )
+  if (shippingClass === undefined || more.length > 0) return named
+  return named.map((variant) => (heirs.has(variant) ? { ...variant, shippingClass } : variant))
+}
+
 function mergeVariants(
   change: Upsert,
   before: readonly Variant[],
@@ -110,7 +129,7 @@ function mergeVariants(
   const matches = matchVariants(patches, before)
   const others = [...new Set(before).difference(new Set(matches))]
   const kept = keepsOtherVariants(change) ? others[0] : undefined
-  const named: Variant[] = []
+  const listed: Variant[] = []
   for (const [index, patch] of patches.entries()) {
     const match = matches[index]
     const misfit = kept === undefined ? null : checkFits(patch, match, kept)
@@ -136,7 +155,7 @@ function mergeVariants(
       (name) => [name, patch[name] === null ? undefined : (patch[name] ?? match?.[name])] as const,
     )
     // The other fields come from the patch, or else keep their values.
-    named.push({
+    listed.push({
       ...selectFields<Variant>(variantNames, patch, base ?? newVariant),
       id,
       title,
@@ -147,6 +166,8 @@ function mergeVariants(
       metadata: mergeMetadata(base?.metadata, patch.metadata),
     })
   }
+  const heirs = new Set(listed.filter((_one, at) => !matches[at] && patches[at]!.shippingClass === undefined))
+  const named = inheritShippingClass(listed, heirs, kept ? others : [], before)
   if (kept === undefined) return { variants: named, named, others }
   // Existing variants keep their positions, and new ones follow.
   const byId = new Map([...before, ...named].map((item) => [item.id, item]))

@@ -109,6 +109,15 @@ export class ProductTable extends Table {
     return this.connection.exists(sql)
   }
 
+  /** Returns up to `count` products that have a variant with a shipping class. It scans the catalog. */
+  listWithShippingClass(id: string, count: number): Pick<Product, 'handle' | 'title'>[] {
+    // The text can also match a key of the metadata, so look at the variants of each match.
+    const sql = `SELECT handle, json ->> 'title' AS title FROM products WHERE instr(json, ?) > 0
+      AND EXISTS (SELECT 1 FROM jsonb_each(products.json, '$.variants') WHERE value ->> 'shippingClass' = ?)
+      LIMIT ?`
+    return this.connection.all(sql, `"shippingClass":"${id}"`, id, count)
+  }
+
   /** Returns the size of the stored JSON without reading it, or 0 if there is no such product. */
   sizeBytes(handle: Handle): number {
     return this.connection.oneValue('SELECT octet_length(json) FROM products WHERE handle = ?', handle) ?? 0

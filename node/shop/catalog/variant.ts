@@ -24,6 +24,12 @@ export type PriceHistory = [amount: number, untilSeconds: number][]
 
 export const taxClassSchema = text().min(1).max(60)
 
+/** The id of a shipping class, such as `bulky`. */
+export const shippingClassIdSchema = text().regex(
+  /^[a-z0-9][a-z0-9-]{0,59}$/,
+  'must be the id of a shipping class, such as bulky',
+)
+
 const instantSchema = z.iso.datetime({ precision: 3 })
 
 /**
@@ -53,6 +59,8 @@ export const deliveryFields = {
     .refine(isCountry, noCountry),
   /** Before this day, the variant is sold as a pre-order. See `findRelease`. */
   releaseDate: z.iso.date(),
+  /** Limits the methods and countries by which the variant is shipped. It counts only with `requiresShipping`. */
+  shippingClass: shippingClassIdSchema,
 }
 /** The names of the `deliveryFields`. */
 export const deliveryNames = Object.keys(deliveryFields) as (keyof typeof deliveryFields)[]
@@ -109,6 +117,7 @@ export const variantPatchSchema = variantSchema
     customsCode: deliveryFields.customsCode.nullable(),
     originCountry: deliveryFields.originCountry.nullable(),
     releaseDate: deliveryFields.releaseDate.nullable(),
+    shippingClass: deliveryFields.shippingClass.nullable(),
   })
   .partial()
 /** A variant in a product change. Without an `id`, `matchVariants` decides which variant it is. */
@@ -141,6 +150,13 @@ export const variantDefaults = {
   taxClass: null,
   unitPriceMeasurement: null,
 } as const satisfies Required<Omit<Variant, WithoutDefault>>
+
+/** Returns the id of the shipping class that counts for a variant. A download has none. */
+export function getShippingClass(
+  variant: Pick<Variant, 'requiresShipping' | 'shippingClass'>,
+): string | undefined {
+  return variant.requiresShipping ? variant.shippingClass : undefined
+}
 
 /** Returns a variant's compare-at price if that is higher than its current price. Otherwise returns null. */
 export function findFormerPrice({ price, compareAtPrice }: Variant): Money | null {

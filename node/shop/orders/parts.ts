@@ -36,6 +36,8 @@ export const itemsSchema = z.object({
       catalogPrice: (z.int() as z.ZodType<CatalogAmount, number>).optional(),
       /** For a pre-order: the release date that was promised. */
       releaseDate: text().optional(),
+      /** The id of the shipping class with which the line was ordered. */
+      shippingClass: text().optional(),
     }),
   ),
   /**

@@ -4,6 +4,7 @@ import { cartViewSchema } from '#node/shop/carts/cart.ts'
 import { discountRefusalSchema } from '#node/shop/discounts/discount.ts'
 import { text } from '#util/id-schemas.ts'
 import { addressSchema, billingAddressSchema } from '#util/postal-address.ts'
+import { blockageSchema } from './method-filters.ts'
 import { offerSchema } from './offer.ts'
 import { quoteSchema, unusedCodeReasonSchema } from './quote.ts'
 import { shippingOptionSchema } from './shipping.ts'
@@ -25,6 +26,7 @@ export const quoteQuery = query('cart-quote', {
     quote: quoteSchema,
     shippingOptions: z.array(shippingOptionSchema).readonly(),
     shippingProblem: z.enum(['no-rate', 'other-method']).nullable(),
+    blockage: blockageSchema.optional(),
     missingForFreeShipping: z.number().nullable(),
     unusedCodeReason: unusedCodeReasonSchema.optional(),
     hash: text(),

@@ -5,9 +5,10 @@ import { discountsModule } from '#node/shop/discounts/module.ts'
 import { settingsModule } from '#node/shop/settings/module.ts'
 import { stockModule } from '#node/shop/stock/module.ts'
 import { checkoutSettingsSchema } from './checkout-settings.ts'
-import { configureCheckout } from './commands.ts'
+import { configureCheckout, configureShippingClasses } from './commands.ts'
 import { PricingTable, pricingEventTypes } from './pricing-table.ts'
 import { QuoteService } from './quotes.ts'
+import { ShippingClassService } from './shipping-class-service.ts'
 
 /** Shipping, tax and the total of an order. */
 export const quotesModule = defineModule({
@@ -16,7 +17,7 @@ export const quotesModule = defineModule({
   rows: ({ connection }, rows) => ({
     pricing: new PricingTable(connection, rows, rows.events.createAppender(pricingEventTypes)),
   }),
-  commands: [configureCheckout],
+  commands: [configureCheckout, configureShippingClasses],
   events: {
     types: pricingEventTypes,
     payload: {
@@ -25,5 +26,8 @@ export const quotesModule = defineModule({
     },
     load: ({ pricing }) => ({ checkoutSettings: pricing.checkoutSettings }),
   },
-  create: (core, { settings, discounts }) => ({ quotes: new QuoteService(core, settings, discounts) }),
+  create: (core, { settings, discounts }) => ({
+    quotes: new QuoteService(core, settings, discounts),
+    shippingClasses: new ShippingClassService(core, settings),
+  }),
 })

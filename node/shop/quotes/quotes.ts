@@ -23,7 +23,7 @@ import { LruMap } from '#util/lru.ts'
 import type { OrderAmount } from '#util/money.ts'
 import { trackReads } from '#util/read-set.ts'
 import { TimeSlice } from '#util/timing.ts'
-import { delaysParcel, listGiftVariants, listQuotes, type BestQuoteRows } from './best-quote.ts'
+import { canCarryGift, delaysParcel, listGiftVariants, listQuotes, type BestQuoteRows } from './best-quote.ts'
 import { getHome, listShippingCountries, type CheckoutSettings } from './checkout-settings.ts'
 import { submitSettings } from './commands.ts'
 import { quoteQuery } from './messages.ts'
@@ -37,7 +37,10 @@ import { readToday } from './today.ts'
 import { findSettingsErrors } from './validation.ts'
 
 /** What a shopper enters for a quote. `discountCode` comes from `normalizeCode`. */
-export type QuoteRequest = Omit<QuoteChoices, 'discount' | 'promotions' | 'ownShipping' | 'currency'> & {
+export type QuoteRequest = Omit<
+  QuoteChoices,
+  'discount' | 'promotions' | 'ownShipping' | 'overridesFilters' | 'currency'
+> & {
   readonly discountCode?: string | undefined
 }
 
@@ -308,6 +311,7 @@ export class QuoteService {
           // If the gift is the variant itself, the paid units may take the last of a low stock.
           const isContested = value.variant === variant && shop.availability.isLow(variant)
           if (delaysParcel(shop, value.variant, [{ variant }], this.#readToday)) return false
+          if (!this.#carriesGiftAtHome(value.variant, variant)) return false
           return (
             shop.pricing.requiresShipping(variant) && this.#countKnownStock(value.variant) > 0 && !isContested
           )
@@ -316,6 +320,14 @@ export class QuoteService {
       },
       fingerprint: (promotions) => JSON.stringify(promotions),
     })
+  }
+
+  /** Returns whether a gift travels with one unit of a variant, by the default method within the shop's country. */
+  #carriesGiftAtHome(gift: VariantId, variant: VariantId): boolean {
+    const { shop } = this.#context
+    if (shop.pricing.shippingClass(gift) === undefined) return true
+    const lines = [{ variant, quantity: 1, unitPrice: shop.pricing.priceVariant(variant, {}) }]
+    return canCarryGift(shop, gift, lines, shop.pricing.quote(lines, {}).quote.shippingMethod, {})
   }
 
   /**

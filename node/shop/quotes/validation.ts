@@ -8,6 +8,7 @@ import { Temporal } from '#util/temporal.ts'
 import { checkoutSettingsSchema, hasRates, type CheckoutSettings } from './checkout-settings.ts'
 import { otherCountries, rangeMark, type Place } from './places.ts'
 import { sumPercents } from './rounding.ts'
+import { shippingClassesSchema, type ShippingClass, type ShippingClasses } from './shipping-classes.ts'
 import { isLimitedIn, type ShippingRate } from './shipping.ts'
 import { isLocal, taxRateSchema, toTaxRateKey, type TaxRate } from './tax-rate.ts'
 
@@ -176,6 +177,43 @@ export function findSettingsErrors(settings: CheckoutSettings): FieldError[] {
     for (const { path, message } of checkShippingRate(rate, shippingRates.slice(0, index)))
       errors.push({ path: `shippingRates.${index}.${path}`, message })
   return [...errors, ...checkTaxRates(taxRates)]
+}
+
+function* checkShippingClass(
+  { id, name, routes }: ShippingClass,
+  earlier: ShippingClass[],
+): Generator<FieldError> {
+  const twice = (text: string) => withValues('“{name}” is listed twice', { name: text })
+  if (earlier.some((other) => other.id === id)) yield { path: 'id', message: twice(id) }
+  if (earlier.some((other) => other.name.toLowerCase() === name.toLowerCase()))
+    yield { path: 'name', message: 'another shipping class has this name' }
+  const seen = new Set<string>()
+  for (const [index, { method, countries }] of routes.entries())
+    for (const [at, country] of countries.entries()) {
+      const path = `routes.${index}.countries.${at}`
+      const key = `${method}: ${country}`
+      if (country !== otherCountries) yield* checkCountry(path, country)
+      if (seen.has(key)) yield { path, message: twice(key) }
+      seen.add(key)
+    }
+}
+
+/** Returns the errors of shipping classes. A route may name any method, because extensions add some. */
+export function findShippingClassErrors(value: ShippingClasses): FieldError[] {
+  const { error } = shippingClassesSchema.safeParse(value)
+  if (error !== undefined) return toFieldErrors(error)
+  const { classes, reservedMethods } = value
+  const errors: FieldError[] = []
+  for (const [index, one] of classes.entries())
+    for (const { path, message } of checkShippingClass(one, classes.slice(0, index)))
+      errors.push({ path: `classes.${index}.${path}`, message })
+  for (const [index, name] of reservedMethods.entries())
+    if (!classes.some(({ routes }) => routes.some(({ method }) => method === name)))
+      errors.push({
+        path: `reservedMethods.${index}`,
+        message: withValues('no class has a route with “{name}”, so nobody could use it', { name }),
+      })
+  return errors
 }
 
 /**

@@ -17,6 +17,7 @@ import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { countryName } from '#http/shop/addresses/countries.ts'
 import type { VariantSelector } from '#http/shop/carts/actions.ts'
 import { findBackorder } from '#http/shop/carts/backorders.ts'
+import { describeBlockage } from '#http/shop/carts/blockage.ts'
 import { metadataHtml } from '#http/shop/carts/metadata.ts'
 import { listGifts } from '#http/shop/carts/promotions.ts'
 import { isAvailable } from '#http/shop/carts/serializers.ts'
@@ -151,7 +152,8 @@ export function estimateHtml(shop: AppContext, cart: CartView, estimate: CartQuo
     estimate.quote.shippingMethod === null
       ? i18n.t('cart.estimateLater')
       : i18n.t('cart.estimateFor', { country: countryName(i18n, country ?? settings.country ?? '') })
-  return html`${freeShippingHint(i18n, estimate, cart.currency)}
+  const blocked = estimate.shippingProblem === 'no-rate' && describeBlockage(shop, estimate, country)
+  return html`${blocked ? paragraph(blocked, 'notice') : freeShippingHint(i18n, estimate, cart.currency)}
     <div>
       ${totalsHtml(i18n, estimate.quote, cart.currency, i18n.t('cart.estimate'), 'total')}
       ${smallText(note, 'muted')}

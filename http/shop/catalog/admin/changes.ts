@@ -133,6 +133,7 @@ const variantLabels: Readonly<Record<string, string>> = {
   stock: msg('Stock'),
   taxClass: msg('Tax class'),
   unitPriceMeasurement: msg('Total quantity'),
+  shippingClass: msg('Shipping class'),
   customsCode: msg('Customs code'),
   originCountry: msg('Country of origin'),
   releaseDate: msg('Release date'),

@@ -8,10 +8,12 @@ import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { countryName } from '#http/shop/addresses/countries.ts'
 import { findBackorderDate, describePreorder, findPreorderDate } from '#http/shop/catalog/backorders.ts'
 import { addTax, findAddedRate } from '#http/shop/catalog/shown-prices.ts'
-import type { Variant } from '#node/shop/catalog/variant.ts'
+import { getShippingClass, type Variant } from '#node/shop/catalog/variant.ts'
 import { priceVariant } from '#node/shop/currency/prices.ts'
 import { convertDiscount, type Advertised } from '#node/shop/discounts/discount.ts'
-import { listWaived } from '#node/shop/quotes/quote.ts'
+import { isDelivery, type Method } from '#node/shop/quotes/method-filters.ts'
+import { routeLines, sumSurcharges, type Surcharge } from '#node/shop/quotes/shipping-classes.ts'
+import { listWaived } from '#node/shop/quotes/shipping-quote.ts'
 import {
   type ShippingOption,
   convertShippingRate,
@@ -20,12 +22,13 @@ import {
   listShippingOptions,
 } from '#node/shop/quotes/shipping.ts'
 import { ascending } from '#util/comparators.ts'
+import { describePickupOnly, listLimits } from './class-limits.ts'
 
 /** What a product's page promises about one variant. */
 export type Promises = {
   /** The titles of the promotions that the variant can earn. */
   readonly promotions: readonly string[]
-  /** The texts about delivery time and free shipping. */
+  /** The texts about delivery time, free shipping and the shipping class. */
   readonly delivery: readonly string[]
   /** Whether a title or a text says that one unit ships free, although the shop has paid rates. */
   readonly shipsFree: boolean
@@ -37,28 +40,50 @@ function convertAll(shop: SharedContext, promotions: readonly Advertised[]): Adv
 }
 
 /**
- * Returns the cheapest delivery of one unit within the shop's country, and the rate or promotion that makes
- * it free from the lowest `minimum`. `waivers` are all promotions that can make it free. Shipping rates for
- * only a part of the country are ignored. Returns null if no rate delivers the variant.
+ * Returns the cheapest delivery of one unit within the shop's country, with its surcharge, and the rate or
+ * promotion that makes it free from the lowest `minimum`. `waivers` are all promotions that can make it free.
+ * Shipping rates for only a part of the country are ignored. Returns null if no rate delivers the variant.
  */
 function findDelivery(shop: SharedContext, variant: Variant, advertised: readonly Advertised[]) {
   const currency = getCurrency(shop)
   const { country, shippingRates } = shop.node.quotes.checkoutSettings
-  const zone =
-    country !== null && variant.requiresShipping ? findShippingRates(shippingRates, { country }) : []
-  const rates = zone
-    .filter(({ pickup }) => pickup === undefined)
+  if (country === null || !variant.requiresShipping) return null
+  const rates = findShippingRates(shippingRates, { country })
+    .filter(isDelivery)
     .map((rate) => convertShippingRate(rate, currency))
+  const classes = shop.node.shippingClasses.all
+  const routing =
+    classes.classes.length === 0
+      ? null
+      : routeLines([variant], { classes, rates: shippingRates, country, currency })
+  const allows = (method: Method): boolean => routing?.allows(method) ?? true
+  const getSurcharge = (method: Method): number => sumSurcharges(routing?.listSurcharges(method))
   // A gift card is not shipped, so it has no rates.
   const amount = priceVariant({ price: variant.price.amount, isGiftCard: false }, { currency })
   const weightGrams = variant.weightGrams ?? 0
-  const [cheapest] = listShippingOptions(rates, weightGrams, amount).sort(ascending(({ price }) => price))
+  const found = listShippingOptions(rates, weightGrams, amount)
+  const [cheapest] = found.filter(allows).sort(ascending((option) => option.price + getSurcharge(option)))
   if (cheapest === undefined) return null
+  const [surcharge] = routing?.listSurcharges(cheapest) ?? []
+  if (surcharge !== undefined)
+    return {
+      promotion: undefined,
+      minimum: Infinity,
+      amount,
+      cheapest,
+      surcharge,
+      waivers: [],
+      shipsFree: false,
+    }
 
   // Test each promotion as if the delivery had a price, so that it also counts if the rate is free already.
   const paid = { ...cheapest, price: cheapest.price || 1 }
-  const waivers = advertised.filter((one) => listWaived([paid], one, true).length > 0)
-  const byRate = cheapest.price === 0 ? 0 : findFreeThreshold(rates, weightGrams, amount)
+  const rivals = [paid, ...found.filter(({ price }) => price < cheapest.price)]
+  const waivers = advertised.filter((one) =>
+    listWaived(rivals, one, true, classes.reservedMethods).includes(paid),
+  )
+  const usable = rates.filter((rate) => allows(rate) && getSurcharge(rate) === 0)
+  const byRate = cheapest.price === 0 ? 0 : findFreeThreshold(usable, weightGrams, amount)
   const byPromotion = waivers.map((promotion) => ({
     promotion,
     minimum: Math.max(promotion.subtotalMin ?? 0, (promotion.quantityMin ?? 1) * amount),
@@ -67,17 +92,44 @@ function findDelivery(shop: SharedContext, variant: Variant, advertised: readonl
     ascending(({ minimum }) => minimum),
   )
   // If all shipping is free, the note below the price already says so.
-  const shipsFree = best!.minimum <= amount && shippingRates.some(({ price }) => price > 0)
-  return { ...best!, amount, cheapest, waivers, shipsFree }
+  const isSpecial = routing?.hasClass === true || shippingRates.some(({ price }) => price > 0)
+  return { ...best!, amount, cheapest, surcharge, waivers, shipsFree: best!.minimum <= amount && isSpecial }
 }
 
 /**
- * Returns whether one unit ships free within the shop's country, although the shop has paid rates. `variant`
- * must have its entered price, not the shown one.
+ * Returns whether one unit ships free within the shop's country, although other orders pay. `variant` must have
+ * its entered price, not the shown one.
  */
 export function shipsFreeAtHome(shop: SharedContext, variant: Variant): boolean {
   const advertised = convertAll(shop, shop.node.quotes.listAdvertisedShipping(variant.id))
   return findDelivery(shop, variant, advertised)?.shipsFree ?? false
+}
+
+/** Returns when a delivery arrives, unless the variant is a pre-order or on backorder. */
+function describeDays(shop: SharedContext, variant: Variant, delivery: ShippingOption): string {
+  const isLate = findPreorderDate(shop, variant) ?? findBackorderDate(shop, variant)
+  return isLate ? '' : deliveryText(shop.i18n, delivery)
+}
+
+function describeSurcharge(shop: SharedContext, variant: Variant, { name, amount }: Surcharge): string {
+  const { i18n, node } = shop
+  return i18n.t('product.surcharge', {
+    name: i18n.translate(name, 'shipping'),
+    amount: i18n.money(addTax(amount, findAddedRate(node, variant)), getCurrency(shop).code),
+  })
+}
+
+/**
+ * Returns what a product's card says about a variant's shipping class: its surcharge and days at home, or that it
+ * is for pickup only. `variant` must have its entered price, not the shown one.
+ */
+export function summarizeClass(shop: SharedContext, variant: Variant): string {
+  if (getShippingClass(variant) === undefined) return ''
+  const delivery = findDelivery(shop, variant, [])
+  if (delivery === null) return describePickupOnly(shop, variant)
+  if (delivery.surcharge === undefined) return ''
+  const days = shop.node.stock.isSoldOut(variant.id) ? '' : describeDays(shop, variant, delivery.cheapest)
+  return [describeSurcharge(shop, variant, delivery.surcharge), days].filter(Boolean).join(' · ')
 }
 
 /**
@@ -106,11 +158,17 @@ export function listPromises(shop: SharedContext, variant: Variant): Promises {
       return terms.length === 0 ? text : `${text} (${terms.join(' ')})`
     })
   const delivery = findDelivery(shop, variant, advertised)
-  if (delivery === null) return { promotions: toTitles(advertised), delivery: [], shipsFree: false }
-  const { promotion, minimum, amount, cheapest, waivers, shipsFree } = delivery
-  const texts = [
-    (findPreorderDate(shop, variant) ?? findBackorderDate(shop, variant)) ? '' : deliveryText(i18n, cheapest),
-  ]
+  const hasClass = getShippingClass(variant) !== undefined
+  // A promotion for other methods may promise free shipping that a class rules out.
+  const isNamed = (one: Advertised): boolean =>
+    one === delivery?.promotion ||
+    !(hasClass ? one.value.type === 'free-shipping' : delivery?.waivers.some((waiver) => waiver === one))
+  const promotions = toTitles(advertised.filter(isNamed))
+  const limits = hasClass ? listLimits(shop, variant) : []
+  if (delivery === null) return { promotions, delivery: limits, shipsFree: false }
+  const { promotion, minimum, amount, cheapest, surcharge, shipsFree } = delivery
+  const texts = [describeDays(shop, variant, cheapest)]
+  if (surcharge !== undefined) texts.push(describeSurcharge(shop, variant, surcharge))
   if (promotion?.title === undefined) {
     if (shipsFree) texts.push(i18n.t('product.shipsFree'))
     else if (minimum > amount && minimum !== Infinity)
@@ -120,8 +178,8 @@ export function listPromises(shop: SharedContext, variant: Variant): Promises {
     i18n.t('product.inCountry', { text, country: countryName(i18n, country!) })
   const isSoldOut = node.stock.isSoldOut(variant.id)
   return {
-    promotions: toTitles(advertised.filter((one) => one === promotion || !waivers.includes(one))),
-    delivery: isSoldOut ? [] : texts.filter((text) => text !== '').map(inCountry),
+    promotions,
+    delivery: isSoldOut ? [] : [...texts.filter((text) => text !== '').map(inCountry), ...limits],
     shipsFree: shipsFree && !isSoldOut,
   }
 }

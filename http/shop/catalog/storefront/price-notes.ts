@@ -14,10 +14,10 @@ import { contentPageHref } from '#http/shop/content/storefront.ts'
 import { quoteHooks } from '#http/shop/quotes/hooks.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { computeUnitPrice, type Measurement, type Unit } from '#node/shop/catalog/unit-price.ts'
-import { findFormerPrice, type Variant } from '#node/shop/catalog/variant.ts'
+import { findFormerPrice, getShippingClass, type Variant } from '#node/shop/catalog/variant.ts'
 import { chargesTax, hasRates, type CheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
 import type { Money } from '#util/money.ts'
-import { shipsFreeAtHome } from './delivery.ts'
+import { shipsFreeAtHome, summarizeClass } from './delivery.ts'
 
 type Terms = {
   readonly tax: 'taxIncluded' | 'taxAdded' | 'noTax'
@@ -111,7 +111,9 @@ export function productNotes(shop: SharedContext, variant: Variant, shipsFree: b
         price: formatUnitPrice(i18n, price, measurement),
       })}<br />`
   const tax = terms && i18n.t(`product.${taxable ? terms.tax : 'noTax'}`)
-  const shipping = terms && requiresShipping && i18n.t(`product.${terms.shipping}`)
+  const isFree = terms?.shipping === 'shippingFree' && getShippingClass(variant) === undefined
+  const shipping =
+    terms && requiresShipping && i18n.t(isFree ? 'product.shippingFree' : 'product.shippingAdded')
   const note = shipsFree
     ? linkShipping(shop, i18n.t('catalog.shipping'))
     : shipping && (linkShipping(shop, shipping) ?? shipping)
@@ -127,20 +129,28 @@ export function listNotes(shop: SharedContext, product: Product, stored: Product
   const { id, price, unitPriceMeasurement, taxable, requiresShipping } = findCheapestVariant(product)
   const unitPrice = unitPriceNote(i18n, price, unitPriceMeasurement)
   const terms = getTerms(shop)
-  if (terms?.isInLists !== true) return html`${unitPrice}`
-  const shipping = shipsFreeAtHome(
-    shop,
-    stored.variants.find((variant) => variant.id === id)!,
-  )
-    ? i18n.t('product.inCountry', {
-        text: i18n.t('catalog.shippingFree'),
-        country: countryName(i18n, node.quotes.checkoutSettings.country!),
-      })
-    : i18n.t(`catalog.${terms.shipping}`)
-  const text = [i18n.t(`catalog.${taxable ? terms.tax : 'noTax'}`), requiresShipping && shipping]
+  const cheapest = stored.variants.find((variant) => variant.id === id)!
+  const summary = summarizeClass(shop, cheapest)
+  const classNote = summary && smallText(summary, 'price-note')
+  if (terms?.isInLists !== true) return html`${unitPrice}${classNote}`
+  // The card stands for all variants, so it promises nothing that the class of another one may rule out.
+  const classes = new Set(stored.variants.flatMap((variant) => getShippingClass(variant) ?? []))
+  const isAlike = [...classes].every((one) => one === getShippingClass(cheapest))
+  const shipping =
+    isAlike && shipsFreeAtHome(shop, cheapest)
+      ? i18n.t('product.inCountry', {
+          text: i18n.t('catalog.shippingFree'),
+          country: countryName(i18n, node.quotes.checkoutSettings.country!),
+        })
+      : i18n.t(`catalog.${classes.size > 0 ? 'shippingAdded' : terms.shipping}`)
+  const isPickupOnly = summary !== '' && summary === i18n.t('product.pickupOnly')
+  const text = [
+    i18n.t(`catalog.${taxable ? terms.tax : 'noTax'}`),
+    requiresShipping && !isPickupOnly && shipping,
+  ]
     .filter(Boolean)
     .join(', ')
-  return html`${unitPrice} ${smallText(text, 'price-note')}`
+  return html`${unitPrice} ${smallText(text, 'price-note')}${classNote}`
 }
 
 /** Renders the link to the shipping policy that follows a list whose notes mention shipping. */

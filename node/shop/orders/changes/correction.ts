@@ -81,8 +81,9 @@ function checkShipping({ pricing }: OrderRows, order: OrderRecord, contact: Cont
   }
   // Price both the old and the new address at today's rates. The rates may have changed since the order, and
   // that alone must not reject the correction.
+  const ordered = lines.map((line) => ({ ...line, orderedClass: line.shippingClass ?? null }))
   const [was, price] = [before, contact].map((place) =>
-    pricing.findShippingPrice(lines, quote, place, order.conversion),
+    pricing.findShippingPrice(ordered, quote, place, order.conversion),
   )
   if (price === was || price === quote.shippingMethod.price) return null
   const difference = price === null ? 'is not offered' : 'has another price'

@@ -15,7 +15,6 @@ import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import type { CardShare } from '#node/shop/orders/parts.ts'
 import { findShownQuote, listLostGifts } from '#node/shop/quotes/best-quote.ts'
-import { hasRates } from '#node/shop/quotes/checkout-settings.ts'
 import { listPromotions } from '#node/shop/quotes/promotions.ts'
 import type { Quote } from '#node/shop/quotes/quote.ts'
 import { isGuest, type VariantId } from '#util/ids.ts'
@@ -75,7 +74,7 @@ export function price(tables: OrderRows, intent: OrderIntent, at: string, today:
   const basket = { lines, promotions, countStock, readToday: () => today }
   const offer = getOffer(intent)
   const choices = { destination: intent.contact, shippingMethod, discount: entered, offer, currency }
-  const isRated = isForCards || offer !== undefined || hasRates(tables.pricing.checkoutSettings)
+  const isRated = isForCards || offer !== undefined || tables.pricing.isRated()
   const isPlain = !isRated && entered === undefined && promotions.length === 0
   const best = isPlain ? null : findShownQuote(tables, basket, choices, shown)
   if (best === null || (!isRated && best.quote.discountCode === null && !best.quote.promotions))

@@ -36,12 +36,16 @@ export function withBackorders({ availability }: OfferRows, lines: readonly Orde
   })
 }
 
-/** Returns a line with its `releaseDate` if it is a pre-order, and its `catalogPrice` if it is free. */
+/**
+ * Returns a line with its `shippingClass`, its `releaseDate` if it is a pre-order, and its `catalogPrice` if it is
+ * free.
+ */
 function withCatalogFacts(tables: OfferRows, line: OrderLine, today: string): OrderLine {
   const releaseDate = findRelease(tables.pricing.releaseDate(line.variant), () => today)
   const catalogPrice = (line.unitPrice === 0 && tables.variants.get(line.variant)?.price) || undefined
-  const isAdded = releaseDate ?? catalogPrice
-  return isAdded ? { ...line, ...omitUndefined({ releaseDate, catalogPrice }) } : line
+  const shippingClass = tables.pricing.shippingClass(line.variant)
+  const isAdded = releaseDate ?? catalogPrice ?? shippingClass
+  return isAdded ? { ...line, ...omitUndefined({ releaseDate, catalogPrice, shippingClass }) } : line
 }
 
 /**

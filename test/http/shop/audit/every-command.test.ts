@@ -60,6 +60,10 @@ test('every kind of audited command adds a readable entry to the audit log that 
     'audit.record': { action: 'export.downloaded', subject: 'orders' },
     'records.write': () => node.content.putPage({ name: 'about', title: 'About', text: '' }, {}),
     'checkout.configure': () => configure(node, { invoiceRetentionYears: 3 }),
+    'shipping-classes.configure': {
+      value: { classes: [{ id: 'gas', name: 'Gas', routes: [] }], reservedMethods: [] },
+      revision: 0,
+    },
     'invoices.set-numbering': {
       numbering: {
         invoices: { prefix: 'INV', firstNumber: 1 },

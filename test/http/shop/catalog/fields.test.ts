@@ -56,6 +56,7 @@ const variantExample: Required<Omit<Variant, 'id' | 'priorPrice' | 'reducedAt'>>
   customsCode: '09021000',
   originCountry: 'JP',
   releaseDate: '2090-01-15',
+  shippingClass: 'bulky',
 }
 
 /** Values by path, such as `title` or `variant.title`. */
@@ -106,6 +107,8 @@ async function write(app: TestNode, method: string, json: object): Promise<void>
 async function startEmptyShop(seed = 1): Promise<TestNode> {
   const { app } = await startShop({ seed })
   await configure(app.node, { taxRates: [taxRate('US', '10'), taxRate('US', '5', { taxClass: 'reduced' })] })
+  const classes = [{ id: 'bulky', name: 'Bulky', routes: [] }]
+  await app.node.shippingClasses.write({ classes, reservedMethods: [] }, 0)
   return app
 }
 

@@ -59,6 +59,7 @@ const blankVariantTexts = {
   customsCode: '',
   originCountry: '',
   releaseDate: '',
+  shippingClass: '',
   taxable: checked,
   requiresShipping: checked,
   taxClass: '',

@@ -148,6 +148,9 @@ function convertVariantFields(row: VariantConversion): VariantPatch {
     else patch[name] = { amount, currency: code }
   }
   for (const name of plainInputs.filter(isEdited)) {
+    // A primary of an earlier release refuses a change that names the field.
+    if (name === 'shippingClass' && !variant[name] && row.shop.node.shippingClasses.all.classes.length === 0)
+      continue
     const read = variant[name] === '' ? { value: null } : readPlainInput(name, variant[name], locale)
     if (typeof read === 'string') reject(row, name, read)
     else {

@@ -19,6 +19,7 @@ import {
 import { getAdminLanguage, t } from '#http/core/ui/i18n/admin.ts'
 import { productImage } from '#http/core/ui/image.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { listShippingClassChoices } from '#http/shop/catalog/admin/shipping-classes.ts'
 import { listTaxClassChoices } from '#http/shop/catalog/admin/tax-classes.ts'
 import { needsPriorPrice } from '#http/shop/catalog/shown-prices.ts'
 import { formatUnitPrice } from '#http/shop/catalog/storefront/price-notes.ts'
@@ -84,6 +85,15 @@ function taxClassField({ errors, taxClasses }: List, [index, { taxClass }]: Row)
   const hasNoRate = taxClass !== '' && findTaxClass(taxClasses, taxClass) === undefined
   const hint = hasNoRate ? t('No tax rate has this class, so the standard rate applies.') : ''
   return draftField(errors, `taxClass.${index}`, t('Tax class'), taxClass, { hint, choices })
+}
+
+/** Renders the choice of a shipping class, if the shop has one. */
+function shippingClassField({ errors, shop }: List, [index, { shippingClass }]: Row): Html | '' {
+  const choices = listShippingClassChoices(shop)
+  if (choices.length === 0) return ''
+  return draftField(errors, `shippingClass.${index}`, t('Shipping class'), shippingClass, {
+    choices: [['', t('shipping class|None')], ...choices],
+  })
 }
 
 /** Returns a function that renders a text field of a variant. */
@@ -162,6 +172,7 @@ function detailsHtml(list: List, row: Row, isOnly: boolean): Html {
       }),
     text('barcode', t('Barcode')),
     text('weightGrams', t('Weight in grams'), { inputMode: 'numeric' }),
+    shippingClassField(list, row),
     text('customsCode', t('Customs code'), { hint: t('The HS code, such as 6109 10.') }),
     text('originCountry', t('Country of origin'), { hint: t('Its two-letter code, such as PT.') }),
     text('releaseDate', t('Release date'), {

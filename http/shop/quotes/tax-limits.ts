@@ -14,7 +14,7 @@ type Given = TaxLimit & { readonly digits?: number | undefined }
 
 function* findErrors({ node }: AppContext, limits: readonly Given[]): Generator<FieldError> {
   const currencies = [node.currency.get(), ...node.currency.listFurther()]
-  for (const [index, { country, currency, digits }] of limits.entries()) {
+  for (const [index, { country, amount, currency, digits }] of limits.entries()) {
     const at = (field: string, message: FieldError['message']) => ({
       path: `limits.${index}.${field}`,
       message,
@@ -23,6 +23,7 @@ function* findErrors({ node }: AppContext, limits: readonly Given[]): Generator<
     if (!isCountry(country)) yield at('country', 'not an ISO 3166-1 country code')
     if (limits.findIndex((one) => one.country === country) < index)
       yield at('country', withValues('“{name}” is listed twice', { name: country }))
+    if (amount === null) continue
     if (known === undefined) {
       const codes = currencies.map(({ code }) => code)
       yield at('valueMax.currency', withValues('expected one of the shop’s currencies: {codes}', { codes }))
@@ -41,15 +42,21 @@ export async function saveTaxLimits(
   revision: number,
 ): Promise<number> {
   requireValid([...findErrors(shop, given)])
-  const limits = given.map(({ country, amount, currency }) => ({ country, amount, currency }))
+  const limits = given.map(({ country, amount, currency }) => ({
+    country,
+    amount,
+    currency: amount === null ? shop.node.currency.get().code : currency,
+  }))
   return await shop.node.settings.write(taxLimitsSetting, { limits }, revision)
 }
 
 const limitBody = z.strictObject({
   country: countrySchema,
-  valueMax: priceBody.describe(
-    'In any of the shop’s currencies. A parcel from abroad that is worth more, after discounts and without shipping and tax, is an export',
-  ),
+  valueMax: priceBody
+    .nullable()
+    .describe(
+      'In any of the shop’s currencies. A parcel from abroad that is worth more, after discounts and without shipping and tax, is an export. Null taxes any value. Unless GB is listed, its limit is £135 in a shop that has GBP',
+    ),
 })
 
 /** The endpoints that read and replace the limits. */
@@ -61,11 +68,16 @@ export const taxLimitRoutes = settingEndpoints('/api/admin/tax-limits', taxLimit
   },
   name: 'TaxLimits',
   fields: { limits: z.array(limitBody).max(taxLimitsMax) },
-  fromJson: ({ limits }) => ({ limits: limits.map(({ country, valueMax }) => ({ country, ...valueMax })) }),
+  fromJson: ({ limits }) => ({
+    limits: limits.map(({ country, valueMax }) => ({
+      country,
+      ...(valueMax ?? { amount: null, currency: '' }),
+    })),
+  }),
   toJson: ({ limits }, { node }) => ({
     limits: limits.map(({ country, amount, currency }) => ({
       country,
-      valueMax: serializeMoney(amount, node.currency.resolve(currency)),
+      valueMax: amount === null ? null : serializeMoney(amount, node.currency.resolve(currency)),
     })),
   }),
   write: (shop, { limits }, revision) => saveTaxLimits(shop, limits, revision),

@@ -4,14 +4,17 @@ import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import type { AdminVisit } from '#http/core/routes/admin-page.ts'
 import { pathParameter } from '#http/core/routes/input.ts'
+import { warningNotice, textLink } from '#http/core/ui/components.ts'
 import { editPages } from '#http/core/ui/forms/editor.ts'
 import { section } from '#http/core/ui/forms/fields.ts'
 import { InputTypes } from '#http/core/ui/forms/inputs.ts'
-import { linkTo, msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
+import { getAdminLanguage, linkTo, msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { dashboardProblems, problemItem } from '#http/shop/dashboard/slots.ts'
 import { saveTaxLimits } from '#http/shop/quotes/tax-limits.ts'
-import { getHome } from '#node/shop/quotes/checkout-settings.ts'
-import { taxLimitsSetting } from '#node/shop/quotes/tax-limits.ts'
+import { getHome, type CheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
+import { legalLimits, listDefaultLimits, taxLimitsSetting } from '#node/shop/quotes/tax-limits.ts'
+import type { TaxRate } from '#node/shop/quotes/tax-rate.ts'
 import { crossesCustoms } from '#node/shop/quotes/vat-area.ts'
 import { isCountry } from '#util/countries.ts'
 import { notFound } from '#util/errors.ts'
@@ -20,16 +23,75 @@ import { describeCountries } from './places.ts'
 
 /**
  * Returns a country's limit, if it has one, and the currency to enter it in. For a new limit, that is the
- * country's currency if the shop has it, and else the shop's own.
+ * country's currency if the shop has it, and else the shop's own. `unknown` is the country's legal limit if
+ * Souk has no exchange rate for it, and staff have not entered it either.
  */
-function readLimit({ node }: AppContext, country: string) {
+function readLimit({ node }: AppContext, country: string, settings = node.quotes.checkoutSettings) {
   const { value, revision } = node.settings.read(taxLimitsSetting)
-  const limit = value.limits.find((one) => one.country === country)
+  const currencies = [node.currency.get(), ...node.currency.listFurther()]
+  const legal = listDefaultLimits(settings, value.limits).find((one) => one.country === country)
+  const isConvertible = currencies.some(({ code }) => code === legal?.currency)
+  const limit = isConvertible
+    ? legal
+    : value.limits.find((one) => one.country === country && one.amount !== null)
   const local = node.currency.listFurther().find(({ code }) => usesCurrency(country, code))
   const { code, digits } = node.currency.resolve(limit?.currency ?? (local ?? node.currency.get()).code)
-  const others = value.limits.filter((one) => one !== limit)
-  return { amount: limit?.amount ?? null, currency: { code, digits }, others, revision }
+  const others = value.limits.filter((one) => one.country !== country)
+  const unknown = isConvertible || !node.supports({ level: 5 }) ? undefined : legal
+  return { amount: limit?.amount ?? null, currency: { code, digits }, others, revision, unknown }
 }
+
+/** Saves a country's limit. Null taxes parcels of any value. */
+export function saveLimit(shop: AppContext, country: string, amount: number | null, revision?: number) {
+  const { currency, others, revision: current } = readLimit(shop, country)
+  const isStored = amount !== null || legalLimits.some((one) => one.country === country)
+  const own = isStored ? [{ country, amount, currency: currency.code }] : []
+  return saveTaxLimits(shop, [...others, ...own], revision ?? current)
+}
+
+/** Returns the question for a country's legal limit, or null if that is known or doesn't matter. */
+function askForLimit(shop: AppContext, country: string, settings?: CheckoutSettings): string | null {
+  const { unknown, currency } = readLimit(shop, country, settings)
+  if (unknown === undefined) return null
+  const { amount, currency: foreign } = unknown
+  // `i18n.money` knows the digits of the shop's currencies only.
+  const limit = (amount / 100).toLocaleString(getAdminLanguage(), { style: 'currency', currency: foreign })
+  return t(
+    '{country}: above {limit}, customs collect the tax, and your customer would pay it twice. How much is that in {code}?',
+    {
+      country: describeCountries([country], null),
+      limit,
+      code: currency.code,
+    },
+  )
+}
+
+/** Returns the input that asks for a country's legal limit as staff add its first rate, if Souk can't know it. */
+export function firstLimitInput(input: InputTypes, shop: AppContext, country: string) {
+  const settings = shop.node.quotes.checkoutSettings
+  if (settings.taxRates.some((rate) => rate.country === country)) return {}
+  const hint = askForLimit(shop, country, { ...settings, taxRates: [{ country, rate: '20' } as TaxRate] })
+  return hint === null ? {} : { limit: input.money(t('Highest taxed value'), { hint }).optional() }
+}
+
+function listOpenLimits(shop: AppContext): [href: string, question: string][] {
+  return legalLimits.flatMap(({ country }) => {
+    const question = askForLimit(shop, country)
+    return question === null ? [] : [[`/admin/tax/${country}/limit`, question]]
+  })
+}
+
+/** Renders the questions for the legal limits that Souk can't convert. */
+export function openLimitsHtml(shop: AppContext): Html[] {
+  return listOpenLimits(shop).map(([href, question]) => warningNotice(textLink(href, question)))
+}
+
+/** Asks on the dashboard for the legal limits that Souk can't convert. */
+export const taxLimitProblems = dashboardProblems.fill({
+  position: 25,
+  permission: 'settings:write',
+  render: ({ shop }) => listOpenLimits(shop).map(([href, question]) => problemItem(href, question)),
+})
 
 function requireCountry({ context }: AdminVisit): string {
   const country = pathParameter(context, 'country')
@@ -39,7 +101,8 @@ function requireCountry({ context }: AdminVisit): string {
 
 /** Renders a country's limit with a link to its form, if parcels to that country pass customs. */
 export function taxLimitHtml(shop: AppContext, country: string): Html | '' {
-  const { amount, currency } = readLimit(shop, country)
+  const { amount, currency, unknown } = readLimit(shop, country)
+  if (unknown !== undefined) return html`${openLimitsHtml(shop)}`
   const isAbroad =
     isCountry(country) && crossesCustoms(getHome(shop.node.quotes.checkoutSettings), { country })
   if (!isAbroad && amount === null) return ''
@@ -75,12 +138,7 @@ export const taxLimitPages = editPages({
     const input = new InputTypes({ ...currency, locale: edit.shop.i18n.locale })
     return { amount: input.money(t('Highest taxed value'), { hint }).optional() }
   },
-  save: ({ amount }, submit) => {
-    const country = requireCountry(submit)
-    const { currency, others } = readLimit(submit.shop, country)
-    const own = amount === null ? [] : [{ country, amount, currency: currency.code }]
-    return saveTaxLimits(submit.shop, [...others, ...own], submit.revision)
-  },
+  save: ({ amount }, submit) => saveLimit(submit.shop, requireCountry(submit), amount, submit.revision),
   layout: ({ amount }, edit) => ({
     title: t('Tax limit'),
     listLabel: t('Tax: {country}', { country: describeCountries([requireCountry(edit)], null) }),

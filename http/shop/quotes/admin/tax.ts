@@ -42,7 +42,7 @@ import { describeCountries, listCountryChoices } from './places.ts'
 import { taxRateInput } from './tax-form.ts'
 import { taxImportPages } from './tax-import.ts'
 import { describePlace, rateHtml, shippingLabels, startHtml } from './tax-labels.ts'
-import { taxLimitHtml, taxLimitPages } from './tax-limit.ts'
+import { firstLimitInput, openLimitsHtml, saveLimit, taxLimitHtml, taxLimitPages } from './tax-limit.ts'
 import { importedNotice, taxTablePages } from './tax-table.ts'
 import { findTaxWarnings } from './warnings.ts'
 
@@ -161,7 +161,7 @@ function overview(shop: AppContext, message: Content): View {
     : tHtml('Your prices <a>exclude tax</a>.', { a })
   const heads = [t('Country'), t('Other rates'), t('Standard rate')]
   const body = html`${settingsHead(shop, path)} ${message} ${countryReminder(settings)}
-    ${gapsHtml(shop, settings)} ${findTaxWarnings(shop, settings).map(warningNotice)}
+    ${gapsHtml(shop, settings)} ${openLimitsHtml(shop)} ${findTaxWarnings(shop, settings).map(warningNotice)}
     <p class="intro">
       ${t('Orders are taxed at the rate of their shipping address.')} ${prices} ${euVatHtml(settings)}
     </p>
@@ -265,14 +265,15 @@ const taxFormPages = editPages({
     const rate = store.load(visit)?.value
     return rate?.country === requireCountry(visit) ? { value: { taxRate: rate } } : null
   },
-  save: ({ taxRate }, visit) => {
+  save: async ({ taxRate, limit }, visit) => {
+    if (typeof limit === 'number') await saveLimit(visit.shop, requireCountry(visit), limit)
     // If staff edit the rate that is in effect and enter a first day, add the result as a new, scheduled
     // rate, and keep the current rate. Replacing the current rate would leave orders without tax until that
     // day.
     const isSuccessor =
       taxRate.firstDay !== '' && visit.stored !== null && isCurrent(visit.stored.value.taxRate)
-    if (!isSuccessor) return store.save(taxRate, visit)
-    return visit.shop.node.quotes.update((settings) =>
+    if (!isSuccessor) return await store.save(taxRate, visit)
+    return await visit.shop.node.quotes.update((settings) =>
       prepareSettings({ ...settings, taxRates: [...settings.taxRates, taxRate] }, settings),
     )
   },
@@ -282,13 +283,14 @@ const taxFormPages = editPages({
   }),
   inputs: (input, edit) => ({
     taxRate: taxRateInput(input, edit.shop, requireCountry(edit), edit.stored?.value.taxRate),
+    ...firstLimitInput(input, edit.shop, requireCountry(edit)),
   }),
-  layout: ({ taxRate }, edit) => ({
+  layout: ({ taxRate, limit }, edit) => ({
     title: edit.stored ? t('Edit tax rate') : t('Add tax rate'),
     listLabel: t('Tax: {country}', { country: nameCountry(requireCountry(edit)) }),
     deleteWarning: msg('Existing orders keep their tax.'),
     intro: countryReminder(edit.shop.node.quotes.checkoutSettings),
-    fields: taxRate ?? '',
+    fields: [taxRate ?? '', limit ? section(t('Parcels from abroad'), limit) : ''],
   }),
 })
 

@@ -34,7 +34,6 @@ async function openShop(homeRate = '19') {
       headers: { ...asAdmin, 'if-match': '*' },
       json: { limits },
     })
-  expect((await save([{ country: 'GB', valueMax: gbp(13_500) }])).status).toBe(200)
   const place = async (skus: string[], more: object = {}, currency = 'EUR') => {
     const { token } = await guest(app)
     for (const sku of skus) await fetchFrom(app, '/api/cart/items', { token, json: { sku, quantity: 1 } })
@@ -120,6 +119,7 @@ test('a limit needs a country, only once, and one of the shop’s currencies, wh
       path: `limits.${path}`,
     })),
   )
+  await save([{ country: 'GB', valueMax: gbp(13_000) }])
   await expect(app.node.currency.delete('GBP')).rejects.toThrow('a tax limit is in this currency')
   await save([])
   await app.node.currency.delete('GBP')
@@ -142,4 +142,33 @@ test('staff enter a limit in the country’s currency, and remove it with an emp
   expect(json['limits']).toEqual([{ country: 'GB', valueMax: gbp(13_500) }])
   expect(await enter('')).toContain('any value')
   expect((await clerk.get('/admin/tax/DE')).text).not.toContain('any value')
+})
+
+test('the British limit needs no setting, and null turns it off', async () => {
+  const { save, place } = await openShop()
+  expect(await place(['cape'])).toMatchObject({ reason: 'export' })
+  expect((await save([{ country: 'GB', valueMax: null }])).json['limits']).toEqual([
+    { country: 'GB', valueMax: null },
+  ])
+  expect(await place(['cape'])).toMatchObject({ rates: '20' })
+})
+
+test('a shop without pounds is asked for the limit until it answers, also as it adds the rate', async () => {
+  const { app, place } = await openShop()
+  await app.node.currency.delete('GBP')
+  const clerk = await AdminClient.at(app)
+  const question = /above £135\.00, customs collect the tax.* in EUR\?/
+  for (const path of ['/admin', '/admin/tax', '/admin/tax/GB'])
+    expect((await clerk.get(path)).text).toMatch(question)
+  await app.node.quotes.update((all) => ({
+    ...all,
+    taxRates: all.taxRates.filter(({ country }) => country !== 'GB'),
+  }))
+  expect((await clerk.get('/admin')).text).not.toMatch(question)
+  const { text } = await clerk.get('/admin/tax/GB/new')
+  expect(text).toMatch(question)
+  const saved = await clerk.post('/admin/tax/GB/new', { rate: '20', shipping: 'goods', limit: '150' })
+  expect(saved.status, /class="error[^]{200}/.exec(saved.text)?.[0]).toBe(303)
+  expect((await clerk.get('/admin')).text).not.toMatch(question)
+  expect([await place(['coat']), await place(['cape'])]).toMatchObject([{ rates: '20' }, { rates: '0' }])
 })

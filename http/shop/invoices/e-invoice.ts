@@ -6,7 +6,7 @@
  * element without content is left out (`prune`).
  */
 
-import { clamp, sum, sumBy } from 'es-toolkit/math'
+import { sum, sumBy } from 'es-toolkit/math'
 import { msg } from '#http/core/ui/i18n/admin.ts'
 import { toDay } from '#http/core/ui/i18n/days.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
@@ -16,6 +16,7 @@ import type { Invoice } from '#node/shop/invoices/invoice.ts'
 import { allocate, parsePercent, scale, wholePercent } from '#node/shop/quotes/rounding.ts'
 import { sumTax, type TaxLine } from '#node/shop/quotes/totals.ts'
 import type { Address } from '#util/postal-address.ts'
+import { fitNet } from './fit-net.ts'
 import { findSiren, isFrench, listFrenchTerms, toBillingMode } from './france.ts'
 import { findDueAt, getListAmount } from './schemas.ts'
 import {
@@ -65,19 +66,6 @@ export function findEInvoiceProblem(
   return Math.max(digits, books?.digits ?? 0) > 2
     ? msg('EN 16931 allows no currency with three decimals')
     : null
-}
-
-/**
- * Returns the net amount that the e-invoice states for a tax rate. The tax must be less than one whole unit away
- * from that amount times the rate (rules BR-S-09 and BR-CO-17 of EN 16931). A credit's tax is the difference of
- * two rounded taxes, so it can miss that in a currency without decimals. The tax is what the books have, so the
- * net amount gives way, and the difference becomes the document's rounding amount (BT-114).
- */
-function fitNet({ formatVersion = 2, digits }: Source, { rate, net, tax }: TaxLine): number {
-  if (formatVersion < 3 || rate === '0') return net
-  const tolerance = 0.99 * 10 ** digits
-  const toNet = (amount: number): number => (amount * wholePercent) / parsePercent(rate)
-  return clamp(net, Math.ceil(toNet(tax - tolerance)), Math.floor(toNet(tax + tolerance)))
 }
 
 /**

@@ -3,6 +3,7 @@
  * both rendered from the sheet, so they can't disagree.
  */
 
+import { sumBy } from 'es-toolkit/math'
 import { formatSignedMoney } from '#http/core/ui/format.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import { addressLines } from '#http/shop/addresses/address.ts'
@@ -11,6 +12,7 @@ import { getTaxIds, listSellerAddress } from '#http/shop/addresses/seller.ts'
 import { createEpcMatrix } from '#http/shop/orders/payment/epc-qr.ts'
 import type { Invoice, InvoiceHead } from '#node/shop/invoices/invoice.ts'
 import { listNamedTaxes, sumTax } from '#node/shop/quotes/totals.ts'
+import { fitNet } from './fit-net.ts'
 import { listFrenchTerms } from './france.ts'
 import { findDueAt, getListAmount, sumLines } from './schemas.ts'
 
@@ -206,10 +208,19 @@ function toTaxes(source: Source): Sheet['taxes'] {
         formatSignedMoney(i18n, one, sums.currency),
       ),
     ])
+  const format = { ...source, digits: books?.digits ?? i18n.currencyDigits(source.currency) }
+  // Only a document for a buyer with a VAT ID can be an e-invoice.
+  const stated = source.buyer?.vatId ? taxes.map((line) => ({ ...line, net: fitNet(format, line) })) : taxes
+  const rounding = sumBy(taxes, ({ net }) => net) - sumBy(stated, ({ net }) => net)
+  const roundingCells = hasGross ? ['', '', source.money(rounding)] : [source.money(rounding), '']
+  const own = [
+    ...listRows({ ...source, taxes: stated }, ''),
+    ...(rounding === 0 ? [] : [[i18n.t('sheet.rounding'), ...roundingCells]]),
+  ]
   return {
     caption: i18n.t(pricesIncludeTax ? 'sheet.taxIncluded' : 'sheet.taxAdded'),
     heads: heads.map((name) => i18n.t(`sheet.${name}`)),
-    rows: isTaxed ? [...listRows(source, ''), ...(books ? listRows(books, ` (${books.currency})`) : [])] : [],
+    rows: isTaxed ? [...own, ...(books ? listRows(books, ` (${books.currency})`) : [])] : [],
   }
 }
 

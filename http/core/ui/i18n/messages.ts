@@ -54,7 +54,8 @@ export class I18n implements Translator {
    * Souk nor the merchant has translated that kind of text.
    */
   readonly languages: { readonly [kind in 'page' | 'mail' | 'document']: string }
-  readonly #currencyDigits: (code: string) => number
+  /** Returns the digits of a currency's minor unit. */
+  readonly currencyDigits: (code: string) => number
   readonly #texts: Messages
   readonly #formats = new Map<MessageKey, IntlMessageFormat>()
   readonly #money = new Map<string, Intl.NumberFormat>()
@@ -80,7 +81,7 @@ export class I18n implements Translator {
     const find = (prefix: string): string => (isBuiltIn || overridesMost(own, prefix) ? locale : 'en')
     this.languages = { page: find('frame.'), mail: find('mail.'), document: find('sheet.') }
     this.timeZone = timeZone
-    this.#currencyDigits = currencyDigits
+    this.currencyDigits = currencyDigits
     this.#texts = { ...getBuiltInMessages(locale), ...own }
     this.#percent = new Intl.NumberFormat(this.locales, {
       style: 'unit',
@@ -113,7 +114,7 @@ export class I18n implements Translator {
 
   /** Formats an amount in minor units. */
   money(amount: number, currency: string): string {
-    const digits = this.#currencyDigits(currency)
+    const digits = this.currencyDigits(currency)
     const format = this.#money.getOrInsertComputed(
       `${currency}/${digits}`,
       () =>

@@ -114,6 +114,14 @@ test('a tax that is a whole unit off keeps its amount, and the net amount gives 
   ])
 })
 
+test('the PDF of such a credit note states the same net amount and rounding', () => {
+  const { rows } = toSheet(new I18n('en', (code) => (code === 'HUF' ? 0 : 2)), forintCredits[0]!).taxes
+  expect(rows.slice(0, 2).map((cells) => cells.join('|').replaceAll(/HUF\s|,/g, ''))).toEqual([
+    expect.stringMatching(/\|3773\|716\|4489$/),
+    'Rounding|||1',
+  ])
+})
+
 test('only a document with `hasExactPrices` has a price for a base quantity, so issued XML stays as it is', () => {
   expect(formatXml(screws)).toMatch(/>83\.95<\/ram:ChargeAmount>\s*<ram:BasisQuantity unitCode="C62">999</)
   expect(formatXml({ ...screws, hasExactPrices: undefined })).toMatch(/>0\.0840<\/ram:ChargeAmount>\s*<\//)

@@ -12,6 +12,7 @@ import {
 } from '#features/languages/actions.ts'
 import { fileSizeBytesMax, formatTexts, originalChanged, toFingerprint } from '#features/languages/csv.ts'
 import { editRecords } from '#features/languages/dictionary.ts'
+import { toSharedId } from '#features/languages/node/entry-ids.ts'
 import { findProduct } from '#features/languages/node/entry-ids.ts'
 import { filterTexts, type Kind, readPage, readProgress } from '#features/languages/progress.ts'
 import type { State, Text } from '#features/languages/texts.ts'
@@ -57,7 +58,6 @@ import { markdownToHtml } from '#http/core/ui/markdown.ts'
 import { productHref } from '#http/shop/catalog/paths.ts'
 import type { Handle } from '#util/ids.ts'
 import { languageWarnings, listPath } from './languages.ts'
-import { isName } from './sharing.ts'
 
 const stateLabels: Record<State, string> = {
   missing: msg('Untranslated'),
@@ -218,7 +218,7 @@ async function textsView(page: Page, message: Content, submitted?: FormState): P
 function keepButton({ shop, path, filter, staff }: Page, count: number): Content {
   if (count === 0 || !hasPermission(staff, 'catalog:write')) return ''
   const warning = t(
-    'Shoppers will read the old translations of {count, plural, one {# text} other {# texts}}, except those about payment, names that several products share, and those that your role may not translate.',
+    'Shoppers will read the old translations of {count, plural, one {# text} other {# texts}}, except those about payment, those that several products share, and those that your role may not translate.',
     { count },
   )
   const fields = hidden({ edits: String(shop.node.records.revision(editRecords)) })
@@ -234,9 +234,10 @@ async function keepAll(visit: AdminVisit): Promise<View | Response> {
   const page = await open(visit)
   const { edits } = await readForm(context)
   const outdated = await Array.fromAsync(filterTexts(page.progress, { ...page.filter, state: 'outdated' }))
-  // A name that several products share may be outdated only because one product has moved to it.
+  // A text that several products share may be outdated only because one product has got it. An id that is not
+  // the shared one belongs to that product's own translation.
   const changes = outdated
-    .filter((text) => !isName(text) || !page.progress.isShared(text.id))
+    .filter((text) => text.id !== toSharedId(text.id) || !page.progress.isShared(text.id))
     .flatMap((text) => toKept(staff, text) ?? [])
   if (String(shop.node.records.revision(editRecords)) !== edits) {
     const message = t('Nothing was kept, because texts have been edited meanwhile. Check the list again.')

@@ -35,6 +35,8 @@ const earlierMax = 10
 /** If a product's options have more values than this, only the first `firstValuesMax` of each are compared. */
 const allValuesMax = 2_500
 const firstValuesMax = 20
+/** How many new categories and tags a command looks up in the other products. Each may read all of them. */
+const lookupsMax = 4
 
 /** The texts of a product, a record or a setting, before and after a command. */
 type Change = {
@@ -86,10 +88,17 @@ const writtenSettings = new Map([
 export class EditRecorder {
   #edits: Edit[] = []
   readonly #dictionaries: DictionaryTable
+  readonly #catalog: CatalogRows['products']
+  /** For the running command: whether other products already had a name, by its context and its wording. */
+  readonly #isTaken = new Map<string, boolean>()
   /** The products that the running command has changed. */
   #products: [before: Product | null, after: Product | null][] = []
 
-  constructor(dictionaries: DictionaryTable, { variants }: Pick<CatalogRows, 'variants'>) {
+  constructor(
+    dictionaries: DictionaryTable,
+    { variants, products }: Pick<CatalogRows, 'variants' | 'products'>,
+  ) {
+    this.#catalog = products
     this.#dictionaries = dictionaries
     variants.changedByCommand.on((...versions) => this.#products.push(versions))
   }
@@ -105,6 +114,7 @@ export class EditRecorder {
   observe(rows: CatalogRows, command: Command): ReturnType<Observer<CatalogRows>> {
     this.#products = []
     this.#edits = []
+    this.#isTaken.clear()
     const { body } = command
     const setting = writtenSettings.get(body.kind)
     const written: readonly { kind: string; id: string; previousId?: string | undefined }[] =
@@ -177,6 +187,24 @@ export class EditRecorder {
     return [context, ...own].map((one) => this.#dictionaries.toId(source, one))
   }
 
+  /**
+   * Returns whether a product has moved to a category or a tag that others already had, which rewords nothing.
+   * A name that has an edit is no such name, because an import rewords a name in many commands.
+   */
+  #isMove({ context, source }: Original): boolean {
+    if (context !== 'category' && context !== 'tag') return false
+    const key = `${context}/${source}`
+    if (this.#isTaken.has(key) || this.#isTaken.size === lookupsMax) return this.#isTaken.get(key) === true
+    if (this.#dictionaries.getEdit(this.#dictionaries.toId(source, context)) !== null) return false
+    const changed = this.#products.flatMap(([, after]) => after?.handle ?? [])
+    const isTaken =
+      this.#products.some(([before]) =>
+        (context === 'tag' ? before?.tags : [before?.category])?.includes(source),
+      ) || this.#catalog.hasName(context, source, changed)
+    this.#isTaken.set(key, isTaken)
+    return isTaken
+  }
+
   /** Adds the edits of one change to `#edits`, and the ids of the edits that it supersedes to `ended`. */
   #link(change: Change, locales: string[], { body, clusterTimeMs }: Command, ended: string[]): void {
     const dictionaries = this.#dictionaries
@@ -207,7 +235,7 @@ export class EditRecorder {
     const replaced = findReplaced(added, removed)
     const known = new Set(dictionaries.filterKnown(locales, [...replaced.values()]))
     for (const [text, old] of replaced) {
-      if (isMessageContext(text.context) || !known.has(old)) continue
+      if (isMessageContext(text.context) || !known.has(old) || this.#isMove(text)) continue
       const previousIds = this.#listIds(old, product)
       for (const [at, id] of this.#listIds(text, product).entries()) {
         const { earlier, reformatted } = this.#listEarlier(id, previousIds[at]!, locales)

@@ -118,6 +118,13 @@ export class ProductTable extends Table {
     return this.connection.all(sql, `"shippingClass":"${id}"`, id, count)
   }
 
+  /** Returns whether a product other than `except` has this category or tag. It may read every product's row. */
+  hasName(kind: 'category' | 'tag', name: string, except: readonly string[]): boolean {
+    const condition = kind === 'category' ? 'category = ?' : 'instr(tags, json_quote(?)) > 0'
+    const sql = `SELECT 1 FROM products WHERE ${condition} AND handle NOT IN (SELECT value FROM json_each(?))`
+    return this.connection.exists(sql, name, JSON.stringify(except))
+  }
+
   /** Returns the size of the stored JSON without reading it, or 0 if there is no such product. */
   sizeBytes(handle: Handle): number {
     return this.connection.oneValue('SELECT octet_length(json) FROM products WHERE handle = ?', handle) ?? 0

@@ -192,14 +192,25 @@ describe('a text that other products have', () => {
   test.each([
     ['Type', 'category'],
     ['Tags', 'tags'],
-  ])('is not offered or kept with the list after a product has moved to it (%s)', async (column, field) => {
+  ])('is not outdated after a product has moved to it (%s)', async (column, field) => {
     const { app, client, saveLamp } = await startWithNames(column, 'Kitchen')
     expect((await saveLamp({ [field]: 'Kitchen' })).text).not.toContain(notice)
+    expect(await readTexts(app, 'q=Kitchen')).toMatchObject([{ state: 'missing', translation: '' }])
+    expect((await client.get('/admin')).text).not.toContain(warning)
+  })
+
+  test('is not kept with the list, if it is a title', async () => {
+    const { app, client, saveLamp } = await start()
+    await load(app, 'Handle,Title\nshirt,Gift\n')
+    await saveLamp({ title: 'Gift' })
     const { text } = await client.get(`${listPath}?state=outdated`)
     await client.post(`${listPath}/keep?state=outdated`, {
       edits: /name="edits" value="(\d+)"/.exec(text)![1]!,
     })
-    expect(await readTexts(app, 'q=Kitchen')).toMatchObject([{ translation: '' }])
+    expect([
+      await readLamp(app),
+      (await fetchFrom(app, '/api/products/shirt?language=fr')).json,
+    ]).toMatchObject([{ title: 'Gift' }, { title: 'Gift' }])
   })
 
   test.each(['Type', 'Tags', 'Material (product.metafields.souk.material)'])(

@@ -6,7 +6,7 @@ import { formatValue, readXlsx, type CellValue, type Sheet } from 'hucre'
 import { fromBufferPromise } from 'yauzl'
 import { SoukError, isSoukError } from '#util/errors.ts'
 import { sheetCellsMax, unpackedSizeBytesMax } from './limits.ts'
-import { prepareSheet } from './sheet-xml.ts'
+import { prepareRelationships, prepareSheet } from './sheet-xml.ts'
 import { missingResult, unreadable, type CellValues } from './table.ts'
 
 /**
@@ -17,6 +17,11 @@ export type SheetRows = { readonly sheets: string[]; readonly batches: string[] 
 
 const entriesMax = 10_000
 const batchLengthMin = 64 * 1024
+
+function prepare(path: string, part: Buffer): Buffer {
+  if (/workbook\.xml\.rels$/i.test(path)) return prepareRelationships(part)
+  return /worksheets\/[^/]+\.xml$/i.test(path) ? prepareSheet(part) : part
+}
 
 /**
  * Returns the archive's XML parts, by their paths. The library would unpack gigabytes, whereas yauzl
@@ -31,7 +36,7 @@ async function unpack(bytes: Buffer): Promise<{ [path: string]: Uint8Array }> {
     sizeBytes += entry.uncompressedSize
     if (sizeBytes > unpackedSizeBytesMax || archive.entryCount > entriesMax) throw tooLarge()
     const part = await buffer(await archive.openReadStreamPromise(entry))
-    parts[entry.fileName] = /worksheets\/[^/]+\.xml$/i.test(entry.fileName) ? prepareSheet(part) : part
+    parts[entry.fileName] = prepare(entry.fileName, part)
   }
   return parts
 }

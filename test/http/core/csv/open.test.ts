@@ -234,6 +234,23 @@ describe('a workbook’s cells', () => {
     expect((await read(withXml(cell))).rows[0]!.cells[1] ?? '').toBe(expected)
   })
 
+  test('are read although another tab has only a chart', async () => {
+    const parts = unzipSync(createWorkbook({ Chart: [], A: [['SKU'], ['boot']] }))
+    const path = 'xl/_rels/workbook.xml.rels'
+    const links = strFromU8(parts[path]!).replace(
+      'worksheet" Target="worksheets',
+      'chartsheet" Target="chartsheets',
+    )
+    const chart = strToU8('<chartsheet><sheetViews><sheetView/></sheetViews><drawing/></chartsheet>')
+    const file = zipSync({ ...parts, [path]: strToU8(links), 'xl/chartsheets/sheet1.xml': chart })
+    expect((await read(file)).rows).toMatchObject([{ cells: ['boot'] }])
+  })
+
+  test('are not called too large if the node is too busy to read them', async () => {
+    vi.spyOn(AbortSignal, 'timeout').mockReturnValueOnce(AbortSignal.abort())
+    await expect(read(withXml(''))).rejects.toMatchObject({ code: 'overloaded' })
+  })
+
   test('are too large if they lie far apart, or repeat a long text too often', async () => {
     const note = 'x'.repeat(32_000)
     const repeated = createWorkbook({ A: [['SKU'], ...Array.from({ length: 5_000 }, () => [note, note])] })

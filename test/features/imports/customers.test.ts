@@ -167,3 +167,13 @@ test('a confirmed import skips and names a customer who was erased since its pre
   })
   expect(await findCustomer(app, ada.email)).toBeUndefined()
 })
+
+test('a list of customers with plain titles keeps its addresses', async () => {
+  const { app, load } = await startImportingShop()
+  await load(
+    'Email,First Name,Address,Postcode,City,State,Country\nbo@example.org,Bo,1 Wharf Road,02110,Boston,MA,US\n',
+  )
+  expect(await findCustomer(app, 'bo@example.org')).toMatchObject({
+    addresses: [{ address: '1 Wharf Road', postalCode: '02110', region: 'MA' }],
+  })
+})

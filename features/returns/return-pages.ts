@@ -19,6 +19,7 @@ import {
 } from '#http/core/ui/components.ts'
 import { field, fieldGroup, type Content, type Errors, type FormValues } from '#http/core/ui/forms/fields.ts'
 import { buttonForm } from '#http/core/ui/forms/form-page.ts'
+import { readTypedUnits } from '#http/core/ui/forms/numbers.ts'
 import { shopperFormHtml } from '#http/core/ui/forms/shopper-form.ts'
 import { withProblemStatus } from '#http/core/ui/problem-view.ts'
 import { orderBarcode } from '#http/shop/orders/barcode.ts'
@@ -127,7 +128,8 @@ function readItems({ lines }: OrderRecord, typed: FormValues) {
   return lines
     .map((_, line) => ({
       line,
-      quantity: Number(typed[`quantity-${line}`] ?? 0),
+      // `findErrors` reports a quantity that is no number.
+      quantity: readTypedUnits(typed[`quantity-${line}`] ?? '', Infinity) ?? Number.NaN,
       reason: typed[`reason-${line}`] || undefined,
       exchangeFor: typed[`exchangeFor-${line}`] || undefined,
     }))

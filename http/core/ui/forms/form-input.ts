@@ -2,6 +2,7 @@
 
 import { ascending } from '#util/comparators.ts'
 import type { FormValues } from './fields.ts'
+import { readTypedPosition } from './numbers.ts'
 
 /**
  * Returns an input's trimmed text. If the input is absent or was not edited, it returns `stored` exactly. An
@@ -30,8 +31,7 @@ export function moveToPositions<Item>(
 ): Item[] {
   const keyed = items.map((item, index) => {
     const before = index + 1
-    const entered = Number(getPosition(index))
-    const position = Number.isFinite(entered) && entered > 0 ? entered : before
+    const position = readTypedPosition(getPosition(index)) ?? before
     // Shift a moved item by 0.5 in the direction of its move, so that it sorts past the item already at that
     // position.
     return { item, sortKey: position + Math.sign(position - before) / 2 }

@@ -80,6 +80,14 @@ export function readTypedUnits(text: string, max: number): number | null {
   return isRefusal(read) || read.sign !== '' || read.quantity > max ? null : read.quantity
 }
 
+/** Reads a typed position in a list, from 1 through `max`. Returns null for any other text. */
+export function readTypedPosition(text = '', max = Number.MAX_SAFE_INTEGER): number | null {
+  const read = readQuantity({ text: text.trim(), settle: () => undefined }, false)
+  return isRefusal(read) || read.sign !== '' || read.quantity < 1 || read.quantity > max
+    ? null
+    : read.quantity
+}
+
 /** Formats minor units for the value of an input. */
 export function formatAmount(amount: number, locale: string, digits: number): string {
   return formatDecimal(formatPrice(amount, digits), locale)

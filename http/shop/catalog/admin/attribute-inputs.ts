@@ -81,7 +81,7 @@ export function attributeInputs(shop: AppContext, attributes: readonly Attribute
       ${input('name', t('Name'), { placeholder, attributes: html`list="attribute-names"` })}
       ${input('values', t('Values, one per line'), { rows: Math.max(1, values.length) })}
       ${input('added', t('Add a value'), { attributes: html`list="attribute-values-${known + 1}"` })}
-      ${input('position', t('Position'), { inputMode: 'numeric', placeholder: String(row + 1) })}
+      ${input('position', t('Position'), { type: 'number', placeholder: String(row + 1) })}
     </fieldset>`
   })
   const namesList = (id: string, items: readonly { name: string }[]): Html =>

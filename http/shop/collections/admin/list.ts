@@ -8,7 +8,7 @@ import { capitalize } from '#http/core/ui/admin-components.ts'
 import { pageHead, addLink, listTable, moveButtons } from '#http/core/ui/admin-lists.ts'
 import { badge, introText, postForm, smallText } from '#http/core/ui/components.ts'
 import { doneNotice, settingsView } from '#http/core/ui/forms/form-page.ts'
-import { formatMoney } from '#http/core/ui/forms/numbers.ts'
+import { formatMoney, readTypedPosition } from '#http/core/ui/forms/numbers.ts'
 import { paginate, listPageLength } from '#http/core/ui/forms/record-pages.ts'
 import { runAction } from '#http/core/ui/forms/submission.ts'
 import { msg, t, tLink } from '#http/core/ui/i18n/admin.ts'
@@ -79,10 +79,9 @@ function listView(visit: AdminVisit, message: Html | ''): View {
 
 async function moveCollection(visit: AdminVisit): Promise<View | Response> {
   const { shop, context } = visit
-  const position = Number((await readForm(context))['position'])
+  const position = readTypedPosition((await readForm(context))['position'], collectionsMax)
   const move = async (): Promise<string> => {
-    if (!Number.isInteger(position) || position < 1 || position > collectionsMax)
-      throw invalidField('position', t('not a position in the list'))
+    if (position === null) throw invalidField('position', t('not a position in the list'))
     await shop.node.collections.put(pathParameter(context, 'handle'), requireFound, position)
     const page = position > listPageLength ? `?page=${Math.ceil(position / listPageLength)}` : ''
     return `${listPath}${page}#collection-${position}`

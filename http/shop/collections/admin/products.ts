@@ -34,6 +34,7 @@ import { toQueryString } from '#http/core/ui/format.ts'
 import { inputTag, type FormValues, section } from '#http/core/ui/forms/fields.ts'
 import { readTrimmed } from '#http/core/ui/forms/form-input.ts'
 import { doneNotice, settingsView } from '#http/core/ui/forms/form-page.ts'
+import { readTypedPosition } from '#http/core/ui/forms/numbers.ts'
 import { listPageLength, paginate } from '#http/core/ui/forms/record-pages.ts'
 import { attempt, assignErrors } from '#http/core/ui/forms/submission.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
@@ -197,9 +198,9 @@ function applyForm(products: readonly string[], typed: FormValues): string[] {
   for (const handle of kept) {
     const position = readTrimmed(typed, `position.${handle}`)
     if (position === '' || position === typed[`was.${handle}`]) continue
-    if (!/^0*[1-9]\d*$/.test(position))
-      throw invalidRequest(t('not saved, because a position must be a whole number from 1'))
-    moves.set(handle, Number(position))
+    const to = readTypedPosition(position)
+    if (to === null) throw invalidRequest(t('not saved, because a position must be a whole number from 1'))
+    moves.set(handle, to)
   }
   const ordered = kept.filter((handle) => !moves.has(handle))
   for (const [handle, position] of [...moves].sort(ascending(([, to]) => to)))

@@ -13,6 +13,7 @@ import { plainText } from '#http/core/ui/description/plain-text.ts'
 import { type Edit, editPages } from '#http/core/ui/forms/editor.ts'
 import { type Content, section as box } from '#http/core/ui/forms/fields.ts'
 import { doneNotice } from '#http/core/ui/forms/form-page.ts'
+import { readTypedPosition } from '#http/core/ui/forms/numbers.ts'
 import { runAction } from '#http/core/ui/forms/submission.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
@@ -118,11 +119,12 @@ function listView(visit: AdminVisit, message: Content = doneNotice(visit, '', no
  */
 function moveSection(visit: AdminVisit): Promise<View | Response> {
   const move = async (): Promise<string> => {
-    const { id, position = '' } = await readForm(visit.context)
+    const { id, position: typed } = await readForm(visit.context)
+    const position = readTypedPosition(typed, 99)
     await editSections(visit, (sections) => {
       const moved = sections.find((section) => section.id === id)
-      if (moved === undefined || !/^[1-9]\d?$/.test(position)) throw notFound('there is no such section')
-      return sections.filter((section) => section !== moved).toSpliced(Number(position) - 1, 0, moved)
+      if (moved === undefined || position === null) throw notFound('there is no such section')
+      return sections.filter((section) => section !== moved).toSpliced(position - 1, 0, moved)
     })
     return `${loadPage(visit).listPath}?done=saved`
   }

@@ -189,7 +189,7 @@ function detailsHtml(list: List, row: Row, isOnly: boolean): Html {
     isOnly && variant.name === '' ? '' : text('name', t('Custom name')),
     isOnly
       ? hidden({ [`position.${index}`]: '1' })
-      : draftField(errors, `position.${index}`, t('Position'), String(index + 1), { inputMode: 'numeric' }),
+      : draftField(errors, `position.${index}`, t('Position'), String(index + 1), { type: 'number' }),
   ]
   const checkbox = (name: keyof VariantTexts, label: string): Html =>
     checkable('checkbox', `${name}.${index}`, [checked, label], variant[name] !== '')

@@ -1,8 +1,8 @@
-/** Computes the stamps of a change, which the catalog stores (`last-imports-table.ts`). */
+/** Computes the stamps of a change, which the catalog stores (`import-stamps.ts`). */
 
 import { crc32 } from 'node:zlib'
 import { toNameKey } from '#node/shop/catalog/attributes.ts'
-import { stampLength } from '#node/shop/catalog/last-imports-table.ts'
+import { stampLength } from '#node/shop/catalog/import-stamps.ts'
 import type { ProductPatch } from '#node/shop/catalog/product.ts'
 import type { VariantPatch } from '#node/shop/catalog/variant.ts'
 import type { ImportedStock } from '#node/shop/stock/stock.ts'

@@ -6,7 +6,7 @@
 
 import { isEqual } from 'es-toolkit/predicate'
 import { setAttributes } from '#node/shop/catalog/attributes.ts'
-import { joinStamps, splitStamps, type LastImport } from '#node/shop/catalog/last-imports-table.ts'
+import { joinStamps, splitStamps, type LastImport } from '#node/shop/catalog/import-stamps.ts'
 import type { Product, ProductFields, ProductPatch } from '#node/shop/catalog/product.ts'
 import { matchVariants } from '#node/shop/catalog/variant-matching.ts'
 import type { Variant, VariantPatch } from '#node/shop/catalog/variant.ts'

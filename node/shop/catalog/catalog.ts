@@ -13,7 +13,7 @@ import { trackReads, trackValue } from '#util/read-set.ts'
 import { decodeProduct, parseProduct, parseStoredProduct } from './canonical.ts'
 import { writeCatalog } from './commands.ts'
 import { applyImageCopies } from './image-urls.ts'
-import { lastImportSchema, type LastImport } from './last-imports-table.ts'
+import { lastImportSchema, type LastImport } from './import-stamps.ts'
 import { mergeFields } from './merge.ts'
 import {
   catalogChangeItemsMax,

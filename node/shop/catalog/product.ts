@@ -7,7 +7,7 @@ import { focalPointSchema } from '#util/image.ts'
 import type { Message } from '#util/message.ts'
 import { metadataPatchSchema, metadataSchema } from '#util/metadata.ts'
 import { attributeSchema } from './attributes.ts'
-import { importStampsSchema } from './last-imports-table.ts'
+import { importStampsSchema } from './import-stamps.ts'
 import {
   priceHistorySchema,
   variantPatchSchema,

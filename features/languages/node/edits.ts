@@ -35,8 +35,9 @@ const earlierMax = 10
 /** If a product's options have more values than this, only the first `firstValuesMax` of each are compared. */
 const allValuesMax = 2_500
 const firstValuesMax = 20
-/** How many new categories and tags a command looks up in the other products. Each may read all of them. */
+/** How many new categories and tags a command looks up in other products, and in how many of those. */
 const lookupsMax = 4
+const lookupProductsMax = 5_000
 
 /** The texts of a product, a record or a setting, before and after a command. */
 type Change = {
@@ -200,7 +201,7 @@ export class EditRecorder {
     const isTaken =
       this.#products.some(([before]) =>
         (context === 'tag' ? before?.tags : [before?.category])?.includes(source),
-      ) || this.#catalog.hasName(context, source, changed)
+      ) || this.#catalog.hasName(context, source, changed, lookupProductsMax)
     this.#isTaken.set(key, isTaken)
     return isTaken
   }

@@ -118,11 +118,12 @@ export class ProductTable extends Table {
     return this.connection.all(sql, `"shippingClass":"${id}"`, id, count)
   }
 
-  /** Returns whether a product other than `except` has this category or tag. It may read every product's row. */
-  hasName(kind: 'category' | 'tag', name: string, except: readonly string[]): boolean {
+  /** Returns whether one of the newest `countMax` products, other than `except`, has this category or tag. */
+  hasName(kind: 'category' | 'tag', name: string, except: readonly string[], countMax: number): boolean {
     const condition = kind === 'category' ? 'category = ?' : 'instr(tags, json_quote(?)) > 0'
-    const sql = `SELECT 1 FROM products WHERE ${condition} AND handle NOT IN (SELECT value FROM json_each(?))`
-    return this.connection.exists(sql, name, JSON.stringify(except))
+    const sql = `SELECT 1 FROM products WHERE id > (SELECT max(id) FROM products) - ?
+      AND ${condition} AND handle NOT IN (SELECT value FROM json_each(?))`
+    return this.connection.exists(sql, countMax, name, JSON.stringify(except))
   }
 
   /** Returns the size of the stored JSON without reading it, or 0 if there is no such product. */

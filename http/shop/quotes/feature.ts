@@ -6,7 +6,6 @@ import { checkoutSettingsRoutes, checkoutSettingsEvents, taxImportRoute } from '
 import { countryPickerScript } from './admin/country-picker.ts'
 import { generalPages } from './admin/general.ts'
 import { shippingPages } from './admin/shipping.ts'
-import { taxLimitProblems } from './admin/tax-limit.ts'
 import { taxPages } from './admin/tax.ts'
 import { quoteProblemFields } from './schemas.ts'
 import { shippingClassRoutes } from './shipping-classes-api.ts'
@@ -30,7 +29,6 @@ export const quotesFeature = defineFeature({
     { section: 'settings', position: 70, href: '/admin/tax', label: msg('settings|Tax') },
   ],
   assets: [appendTo('admin.css', import.meta.resolve('./admin/quotes.css')), countryPickerScript],
-  fills: [taxLimitProblems],
   events: checkoutSettingsEvents,
   problemFields: quoteProblemFields,
 })

@@ -10,7 +10,6 @@ import { section } from '#http/core/ui/forms/fields.ts'
 import { InputTypes } from '#http/core/ui/forms/inputs.ts'
 import { getAdminLanguage, linkTo, msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
-import { dashboardProblems, problemItem } from '#http/shop/dashboard/slots.ts'
 import { saveTaxLimits } from '#http/shop/quotes/tax-limits.ts'
 import { getHome, type CheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
 import { legalLimits, listDefaultLimits, taxLimitsSetting } from '#node/shop/quotes/tax-limits.ts'
@@ -74,7 +73,8 @@ export function firstLimitInput(input: InputTypes, shop: AppContext, country: st
   return hint === null ? {} : { limit: input.money(t('Highest taxed value'), { hint }).optional() }
 }
 
-function listOpenLimits(shop: AppContext): [href: string, question: string][] {
+/** Returns the questions for the legal limits that Souk can't convert, each with the path of its form. */
+export function listOpenLimits(shop: AppContext): [href: string, question: string][] {
   return legalLimits.flatMap(({ country }) => {
     const question = askForLimit(shop, country)
     return question === null ? [] : [[`/admin/tax/${country}/limit`, question]]
@@ -85,13 +85,6 @@ function listOpenLimits(shop: AppContext): [href: string, question: string][] {
 export function openLimitsHtml(shop: AppContext): Html[] {
   return listOpenLimits(shop).map(([href, question]) => warningNotice(textLink(href, question)))
 }
-
-/** Asks on the dashboard for the legal limits that Souk can't convert. */
-export const taxLimitProblems = dashboardProblems.fill({
-  position: 25,
-  permission: 'settings:write',
-  render: ({ shop }) => listOpenLimits(shop).map(([href, question]) => problemItem(href, question)),
-})
 
 function requireCountry({ context }: AdminVisit): string {
   const country = pathParameter(context, 'country')

@@ -42,7 +42,7 @@ import {
 import { buyerExemptionSchema, toOrderExemption } from '#http/shop/quotes/buyer-exemption.ts'
 import { choiceFields, shippingOptionResponse, totalsFields } from '#http/shop/quotes/schemas.ts'
 import { serializeShippingOption, serializeTotals } from '#http/shop/quotes/serializers.ts'
-import { findBySku } from '#http/shop/stock/api.ts'
+import { findBySku } from '#http/shop/stock/naming.ts'
 import { orderLinesMax } from '#node/shop/carts/cart.ts'
 import { toErrorData } from '#node/shop/orders/ledger/state-machine.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'

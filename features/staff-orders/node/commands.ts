@@ -104,7 +104,8 @@ function applyDraft(
  */
 function reserve(tables: OrderRows, order: OrderRecord, plan: DraftPlan, index: LogIndex): void {
   const { stock, discounts } = tables
-  for (const [variant, units] of plan.units) if (units !== 0) stock.add(variant, -units, index)
+  for (const [variant, units] of plan.units)
+    if (units !== 0) stock.add({ variant, units: -units }, { reason: 'order', order: order.id }, index)
   const held = order.quote?.discountCode
   const code = plan.items.quote.discountCode
   if (held?.id === code?.id) return

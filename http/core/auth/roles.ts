@@ -35,7 +35,8 @@ export const rolesByPermission = {
   // from somebody who can save that form.
   'costs:read': [...managers, 'catalog', 'accountant', 'orders', 'reader'],
   'stock:read': roles,
-  'stock:write': [...managers, 'catalog', 'packer'],
+  // The role `orders` has it, so that a till or an ERP records its orders and its stock with one key.
+  'stock:write': [...managers, 'catalog', 'packer', 'orders'],
   // Packers may not read discount codes, because anybody who sees a code can redeem it.
   'discounts:read': [...managers, 'catalog', 'accountant', 'orders', 'reader'],
   'discounts:write': [...managers, 'catalog'],

@@ -20,7 +20,7 @@ const texts: { readonly [role in Role]: readonly [name: string, description: str
     msg('reads orders, invoices and the month-end, and records payments and refunds'),
   ],
   operator: [msg('Operator'), msg('full access, including the cluster and API keys')],
-  orders: [msg('role|Orders'), msg('manages orders and carts; can view products')],
+  orders: [msg('role|Orders'), msg('manages orders, carts and stock; can view products')],
   reader: [msg('Reader'), msg('read-only access to products and orders')],
 }
 

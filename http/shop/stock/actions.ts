@@ -18,15 +18,19 @@ import {
   type TrackedFilter,
   type StockConflict,
 } from '#node/shop/stock/stock.ts'
+import type { StoreId } from '#node/shop/stock/stores.ts'
 import { rethrowUnless } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
 import type { VariantId } from '#util/ids.ts'
+import { barcodeField, loadBarcodes, storeField } from './naming.ts'
 
 /** The query of the stock list. */
 export const stockQuery = pageQuery.extend({
   q: filterText.describe('Only the variants of the products that this search finds'),
   handle: handleField.optional(),
   sku: skuField.optional(),
+  barcode: barcodeField.optional(),
+  store: storeField,
   state: z
     .enum([...trackedFilterSchema.options, 'untracked'])
     .optional()
@@ -62,19 +66,26 @@ export function listVariants({ handle, title, status, variants }: Product): Stoc
 }
 
 /**
- * Returns the items with their current stock.
- * @throws `no-primary`
+ * Returns the items with their level and their committed units in a stock.
+ * @throws `invalid-request` for an unknown store, `no-primary`
  */
-export async function readLevels({ node }: AppContext, items: readonly StockItem[]): Promise<StockItem[]> {
-  const levels = await node.stock.getLevels(items.map(({ variant }) => variant))
-  return items.map((item, at) => ({ ...item, level: levels[at]?.level ?? null }))
+export async function readLevels(
+  { node }: AppContext,
+  items: readonly StockItem[],
+  store?: StoreId,
+): Promise<StockItem[]> {
+  const levels = await node.stock.getLevels(
+    items.map(({ variant }) => variant),
+    { store },
+  )
+  return items.map((item, at) => ({ ...item, ...levels[at] }))
 }
 
 /**
  * Returns the parts of a cursor, which `pattern` captures.
  * @throws `invalid-request` unless the cursor has the form of this list's cursors
  */
-function parseCursor(cursor: string | undefined, pattern: RegExp): (string | undefined)[] {
+export function parseCursor(cursor: string | undefined, pattern: RegExp): (string | undefined)[] {
   const parts = cursor === undefined ? [] : pattern.exec(cursor)?.slice(1)
   if (parts !== undefined) return parts
   throw invalidField('cursor', 'it does not belong to this list; start again without it')
@@ -87,27 +98,29 @@ function parseCursor(cursor: string | undefined, pattern: RegExp): (string | und
 async function listTracked(
   { node }: AppContext,
   filter: TrackedFilter,
-  { cursor, limit }: StockQuery,
+  { store, cursor, limit }: StockQuery,
 ): Promise<StockPage> {
   const [after = ''] = parseCursor(cursor, /^v\.([\w-]+)$/)
   const id = Buffer.from(after, 'base64url').toString().replaceAll('\0', '')
-  const found = await node.stock.listTracked(filter, id, limit + 1)
+  const found = await node.stock.listTracked(filter, id, limit + 1, { store })
   const last = found.length > limit && found[limit - 1]
   const next = last ? `v.${Buffer.from(last.variant).toString('base64url')}` : null
   return { items: found.slice(0, limit), next }
 }
 
-/** Returns a page of the variants of one product (`handle`), or of the variants with one `sku`. */
+/** Returns a page of the variants of one product (`handle`), or of the variants with one `sku` or `barcode`. */
 async function listNamed(
   shop: AppContext,
-  { handle, sku, state, cursor, limit }: StockQuery,
+  { handle, sku, barcode, store, state, cursor, limit }: StockQuery,
 ): Promise<StockPage> {
   const { catalog } = shop.node
   const first = Number(parseCursor(cursor, /^n\.(\d{1,4})$/)[0] ?? 0)
   const product = handle && catalog.product(handle)
   const bySku = !handle && sku ? catalog.variantsBySku(sku, variantsMax) : []
-  const named = product ? listVariants(product) : bySku.map((info) => toStockItem(info, null))
-  const found = (await readLevels(shop, named.slice(first)))
+  const byBarcode =
+    barcode === undefined ? undefined : (await loadBarcodes(shop))(barcode).slice(0, variantsMax)
+  const named = product ? listVariants(product) : (byBarcode ?? bySku).map((info) => toStockItem(info, null))
+  const found = (await readLevels(shop, named.slice(first), store))
     .map((item, at) => ({ item, at: first + at }))
     .filter(({ item }) => (sku === undefined || item.sku === sku) && hasState(item.level, state))
   const following = found[limit]
@@ -123,7 +136,7 @@ async function listNamed(
  */
 async function listByProduct(
   shop: AppContext,
-  { q = '', state, cursor, limit }: StockQuery,
+  { q = '', store, state, cursor, limit }: StockQuery,
 ): Promise<StockPage> {
   const { search } = shop.node
   const [skipped = 0, start] = parseCursor(cursor, /^p\.(\d{1,4})\.([\w-]+)?$/)
@@ -137,7 +150,7 @@ async function listByProduct(
     const variants = parseProducts(page).map(listVariants)
     const places = variants.flatMap((own, product) => own.map((_, at) => ({ product, at }))).slice(skip)
     const wanted = variants.flat().slice(skip, state === undefined ? skip + limit + 1 : undefined)
-    for (const [index, item] of (await readLevels(shop, wanted)).entries()) {
+    for (const [index, item] of (await readLevels(shop, wanted, store)).entries()) {
       if (!hasState(item.level, state)) continue
       const { product, at } = places[index]!
       if (items.length === limit)
@@ -158,11 +171,13 @@ async function listByProduct(
  * @throws `invalid-request`, `no-primary`
  */
 export async function listStock(shop: AppContext, query: StockQuery): Promise<StockPage> {
-  const { q = '', handle, sku, state } = query
+  const { q = '', handle, sku, barcode, state } = query
   const isNamed = handle !== undefined || sku !== undefined
   const isSearch = q.trim() !== ''
   if (isNamed && isSearch) throw invalidField('q', 'not together with handle or sku')
-  if (isNamed) return await listNamed(shop, query)
+  if (barcode !== undefined && (isNamed || isSearch))
+    throw invalidField('barcode', 'not together with q, handle or sku')
+  if (isNamed || barcode !== undefined) return await listNamed(shop, query)
   if (isSearch || state === undefined || state === 'untracked') return await listByProduct(shop, query)
   return await listTracked(shop, state, query)
 }

@@ -1,32 +1,33 @@
-/** The admin API for stock. A variant is named by its id or by its SKU. */
+/** The admin API for stock. A variant is named by its id, its SKU or its barcode. */
 
 import { z } from '@hono/zod-openapi'
-import type { Context } from 'hono'
-import type { AppContext } from '#http/core/context.ts'
 import type { EventFormat } from '#http/core/events.ts'
 import { largeJsonSizeBytesMax } from '#http/core/limits.ts'
 import { administrator, type AdminRequest } from '#http/core/routes/endpoint.ts'
-import { computeCommandId, idempotencyKey, pathId } from '#http/core/routes/input.ts'
+import { computeCommandId, idempotencyKey } from '#http/core/routes/input.ts'
 import { keyHeader, requestObject } from '#http/core/routes/request-schemas.ts'
 import { createItemsSchema, createListSchema, responseObject } from '#http/core/routes/response-schemas.ts'
 import { mapPage } from '#http/core/routes/responses.ts'
 import { variantFields } from '#http/shop/catalog/response-schemas.ts'
-import { catalogWriteProblems, skuField, variantField } from '#http/shop/catalog/schemas.ts'
+import { catalogWriteProblems } from '#http/shop/catalog/schemas.ts'
 import type { VariantInfo } from '#node/shop/catalog/queries.ts'
 import {
   canSell,
+  countOnHand,
   stockChangesMax,
   stockQuantitySchema,
+  stockUnitsSchema,
   toStockItem,
   type StockChange,
+  type StockConflict,
   type StockItem,
 } from '#node/shop/stock/stock.ts'
 import { SoukError, rethrowUnless } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
-import { parseSku, type Sku, type VariantId } from '#util/ids.ts'
-import { nested, withValues, type Message } from '#util/message.ts'
-import { listStock, readLevels, stockQuery, readConflicts } from './actions.ts'
+import { nested, withValues } from '#util/message.ts'
+import { listStock, readLevels, stockQuery } from './actions.ts'
+import { checkOneName, findInPath, findInRows, nameFields, storeField } from './naming.ts'
 
 /** The response schema of a variant's stock. */
 const stockResponse = responseObject('Stock', {
@@ -38,15 +39,23 @@ const stockResponse = responseObject('Stock', {
     .int()
     .nullable()
     .describe('The units that can still be ordered. Negative if oversold, null if not tracked'),
+  committed: z
+    .int()
+    .nullable()
+    .describe('The units that open orders have yet to ship. Null if not tracked, or during an upgrade'),
+  onHand: z.int().nullable().describe('The units on the shelf: `quantity` plus `committed`'),
+  store: z.string().optional().describe('The store whose stock this is. Absent for the main stock'),
   allowsOversell: z.boolean().describe('Whether it still sells when nothing is left'),
   available: z.boolean().describe('False if it is sold out'),
 })
 
 /** Serializes a variant's stock. */
-function serializeStock({ level, ...item }: StockItem): z.output<typeof stockResponse> {
+function serializeStock({ level, ...item }: StockItem, store?: string): z.output<typeof stockResponse> {
   const { quantity = null, allowsOversell = false } = level ?? {}
   const tracked = level !== null
-  return stockResponse.encode({ ...item, tracked, quantity, allowsOversell, available: canSell(level) })
+  const committed = tracked ? (item.committed ?? null) : null
+  const units = { quantity, committed, onHand: countOnHand({ ...item, level }), ...omitUndefined({ store }) }
+  return stockResponse.encode({ ...item, tracked, ...units, allowsOversell, available: canSell(level) })
 }
 
 const changeFields = z.strictObject({
@@ -63,6 +72,16 @@ const changeFields = z.strictObject({
   delta: stockQuantitySchema
     .optional()
     .describe('Is added to the quantity of a tracked variant. Requires an Idempotency-Key'),
+  onHand: stockUnitsSchema
+    .optional()
+    .describe('A count: sets the quantity to these units less the committed ones. Requires `expectedOnHand`'),
+  expectedOnHand: z
+    .union([z.int(), z.literal('*'), z.null()])
+    .optional()
+    .describe(
+      'Compare-and-set: the `onHand` that you read. A new order does not change it. `*` overwrites any',
+    ),
+  store: storeField,
   tracked: z
     .boolean()
     .optional()
@@ -72,11 +91,17 @@ const changeFields = z.strictObject({
 type ChangeFields = z.output<typeof changeFields>
 
 function checkChange(change: ChangeFields, context: z.RefinementCtx): void {
-  const { quantity, expectedQuantity, delta, tracked, allowsOversell } = change
+  const { quantity, expectedQuantity, delta, onHand, expectedOnHand, store, tracked, allowsOversell } = change
   const fail = (field: keyof ChangeFields, message: string): void =>
     context.addIssue({ code: 'custom', path: [field], message })
-  const hasLevel = (quantity ?? delta ?? allowsOversell) !== undefined
+  const hasLevel = (quantity ?? delta ?? onHand ?? allowsOversell) !== undefined
   if (quantity !== undefined && delta !== undefined) fail('delta', 'not together with quantity')
+  else if (onHand !== undefined && (quantity ?? delta) !== undefined)
+    fail('onHand', 'not together with quantity or delta')
+  else if (onHand !== undefined && expectedOnHand === undefined)
+    fail('expectedOnHand', 'required with onHand: send the onHand that you read, or "*" to overwrite any')
+  else if (store !== undefined && (tracked ?? allowsOversell) !== undefined)
+    fail('store', 'tracking and overselling are set without a store')
   else if (tracked === false && hasLevel)
     fail('tracked', 'a variant that is not tracked has no quantity and no overselling')
   else if (tracked === undefined && !hasLevel)
@@ -92,82 +117,16 @@ function checkChange(change: ChangeFields, context: z.RefinementCtx): void {
 const changeBody = changeFields.superRefine(checkChange).openapi('StockChange')
 const batchBody = requestObject('StockChanges', {
   changes: z
-    .array(
-      changeFields
-        .extend({ variant: variantField.optional(), sku: skuField.optional() })
-        .refine(({ variant, sku }) => (variant === undefined) !== (sku === undefined), {
-          path: ['variant'],
-          message: 'give either variant or sku',
-        })
-        .superRefine(checkChange),
-    )
+    .array(changeFields.extend(nameFields).superRefine(checkOneName).superRefine(checkChange))
     .min(1)
     .max(stockChangesMax),
 })
-
-/** The most variants that the error for an ambiguous SKU names. */
-const candidatesMax = 20
-
-function fieldError(code: 'not-found' | 'conflict', path: string, message: Message, data = {}): SoukError {
-  return new SoukError(code, message, { ...data, errors: [{ path, message }] })
-}
-
-/**
- * Returns the only variant with a SKU. Variants of archived products are considered only if no other variant
- * has the SKU.
- * @throws `not-found`, `conflict`
- */
-export function findBySku({ node }: AppContext, sku: Sku, path: string): VariantInfo {
-  const all = node.catalog.variantsBySku(sku, candidatesMax)
-  const inUse = all.filter(({ status }) => status !== 'archived')
-  const [only, ...others] = inUse.length > 0 ? inUse : all
-  if (only === undefined)
-    throw fieldError('not-found', path, withValues('no variant has the SKU {sku}', { sku }))
-  if (others.length === 0) return only
-  const variants = [only, ...others].map((variant) => variant.id)
-  throw fieldError('conflict', path, `several variants have the SKU ${sku}; name one by its id`, { variants })
-}
-
-/**
- * Runs `find`. If it throws `not-found`, waits until this node has caught up with the newest catalog, and
- * tries once more. The variant may have just been created on another node, and a client would not retry after
- * a 404.
- */
-async function findCurrent<Found>({ node }: AppContext, find: () => Found): Promise<Found> {
-  try {
-    return find()
-  } catch (error) {
-    rethrowUnless(error, 'not-found')
-    await node.catalog.catchUp()
-    return find()
-  }
-}
-
-function findInPath(shop: AppContext, context: Context): Promise<VariantInfo> {
-  const name = pathId(context, 'variant', parseSku, 'variant')
-  const id = name as string as VariantId
-  return findCurrent(shop, () => shop.node.catalog.variant(id) ?? findBySku(shop, name, 'variant'))
-}
-
-function findInBatch(shop: AppContext, { changes }: z.output<typeof batchBody>): Requested[] {
-  return changes.map(({ variant, sku, ...fields }, at) => {
-    const path = `changes.${at}.`
-    const info = sku === undefined ? shop.node.catalog.variant(variant!) : findBySku(shop, sku, `${path}sku`)
-    if (info === null)
-      throw fieldError(
-        'not-found',
-        `${path}variant`,
-        withValues('no variant has the id {id}', { id: String(variant) }),
-      )
-    return { info, fields, path }
-  })
-}
 
 /** One change of a request. `path` is the prefix of its fields in errors. */
 type Requested = { readonly info: VariantInfo; readonly fields: ChangeFields; readonly path: string }
 
 function toChange({ info, fields }: Requested): StockChange {
-  const { quantity, expectedQuantity, delta, tracked, allowsOversell } = fields
+  const { quantity, expectedQuantity, delta, onHand, expectedOnHand, store, tracked, allowsOversell } = fields
   return omitUndefined({
     variant: info.id,
     isTracked: tracked,
@@ -175,6 +134,9 @@ function toChange({ info, fields }: Requested): StockChange {
     delta,
     allowsOversell,
     expectedQuantity: expectedQuantity === '*' ? undefined : expectedQuantity,
+    store,
+    onHand,
+    expectedOnHand: expectedOnHand === '*' ? undefined : expectedOnHand,
     // Require the variant to be tracked already, unless the request sets `tracked` or a quantity. Without
     // this, a delta of -1 on an untracked variant would start tracking it, and make it sold out.
     mustBeTracked: (tracked === undefined && quantity === undefined) || undefined,
@@ -182,14 +144,21 @@ function toChange({ info, fields }: Requested): StockChange {
 }
 
 function toConflictError(requested: readonly Requested[], error: unknown): SoukError {
-  const quantities = readConflicts(error)
+  rethrowUnless(error, 'precondition-failed')
+  const found = error.data['conflicts'] as StockConflict[]
   const conflicts = []
   const errors = []
-  for (const { info, path } of requested) {
-    const quantity = quantities.get(info.id)
-    if (quantity === undefined) continue
-    conflicts.push({ variant: info.id, sku: info.sku, quantity })
+  for (const { info, fields, path } of requested) {
+    const conflict = found.find(({ variant, store }) => variant === info.id && store === fields.store)
+    if (conflict === undefined) continue
+    conflicts.push({ ...conflict, sku: info.sku })
+    const { quantity, onHand = null } = conflict
     if (quantity === null) errors.push({ path: `${path}tracked`, message: 'the variant is not tracked' })
+    else if (onHand !== null && ![undefined, '*', onHand].includes(fields.expectedOnHand as number))
+      errors.push({
+        path: `${path}expectedOnHand`,
+        message: withValues('{count} units are now on hand', { count: onHand }),
+      })
     else
       errors.push({
         path: `${path}expectedQuantity`,
@@ -206,17 +175,24 @@ async function update({ shop, context }: AdminRequest, requested: readonly Reque
   const key = idempotencyKey(context)
   if (key === undefined && requested.some(({ fields }) => fields.delta !== undefined))
     throw invalidField('Idempotency-Key', 'required with delta, so that a retry does not add it twice')
-  const seen = new Set<VariantId>()
-  for (const { info, path } of requested) {
-    if (seen.has(info.id)) throw invalidField(`${path}variant`, 'an earlier change names the same variant')
-    seen.add(info.id)
+  const seen = new Set<string>()
+  for (const { info, fields, path } of requested) {
+    const place = JSON.stringify([info.id, fields.store])
+    if (seen.has(place)) throw invalidField(`${path}variant`, 'an earlier change names the same variant')
+    seen.add(place)
   }
   const changes = requested.map(toChange)
   const id = key === undefined ? undefined : computeCommandId('stock', [key, changes])
-  const levels = await shop.node.stock.update(changes, id).catch((error: unknown) => {
+  const today = changes.some(({ onHand }) => onHand !== undefined) ? shop.node.orders.today() : undefined
+  const levels = await shop.node.stock.update(changes, id, today).catch((error: unknown) => {
     throw toConflictError(requested, error)
   })
-  return requested.map(({ info }, at) => serializeStock(toStockItem(info, levels[at] ?? null)))
+  return requested.map(({ info, fields }, at) =>
+    serializeStock(
+      { ...toStockItem(info, levels[at] ?? null), committed: levels[at]?.committed },
+      fields.store,
+    ),
+  )
 }
 
 /** The endpoints that read and change stock. */
@@ -226,7 +202,8 @@ export const stockRoutes = [
     query: stockQuery,
     response: createListSchema(stockResponse),
     problems: ['no-primary'],
-    handler: async ({ shop, query }) => mapPage(await listStock(shop, query), serializeStock),
+    handler: async ({ shop, query }) =>
+      mapPage(await listStock(shop, query), (item) => serializeStock(item, query.store)),
   }),
   administrator('stock:write').post('/api/admin/stock', {
     summary: `Change the stock of up to ${stockChangesMax} variants: all of them, or none`,
@@ -236,21 +213,24 @@ export const stockRoutes = [
     response: createItemsSchema(stockResponse),
     problems: catalogWriteProblems,
     handler: async (request) => {
-      const requested = await findCurrent(request.shop, () => findInBatch(request.shop, request.body))
+      const { changes } = request.body
+      const variants = await findInRows(request.shop, changes, 'changes')
+      const requested = changes.map((fields, at) => ({ info: variants[at]!, fields, path: `changes.${at}.` }))
       return { items: await update(request, requested) }
     },
   }),
   administrator('stock:read').get('/api/admin/stock/{variant}', {
-    summary: 'Get the stock of a variant, by its id or its SKU',
+    summary: 'Get the stock of a variant, by its id, its SKU or its barcode',
+    query: z.object({ store: storeField }),
     response: stockResponse,
     problems: ['not-found', 'conflict', 'no-primary'],
-    handler: async ({ shop, context }) => {
-      const [item] = await readLevels(shop, [toStockItem(await findInPath(shop, context), null)])
-      return serializeStock(item!)
+    handler: async ({ shop, context, query: { store } }) => {
+      const [item] = await readLevels(shop, [toStockItem(await findInPath(shop, context), null)], store)
+      return serializeStock(item!, store)
     },
   }),
   administrator('stock:write').patch('/api/admin/stock/{variant}', {
-    summary: 'Set or adjust the stock of a variant, by its id or its SKU',
+    summary: 'Set or adjust the stock of a variant, by its id, its SKU or its barcode',
     headers: keyHeader,
     body: changeBody,
     response: stockResponse,
@@ -280,7 +260,16 @@ export const stockEvents: EventFormat = {
 /** The extra fields that error responses about stock may have. */
 export const stockProblemFields = {
   conflicts: z
-    .array(z.object({ ...variantFields, quantity: z.int().nullable() }))
+    .array(
+      z.object({
+        ...variantFields,
+        store: z.string().optional(),
+        quantity: z.int().nullable(),
+        onHand: z.int().nullable().optional(),
+      }),
+    )
     .optional()
-    .describe('precondition-failed: the current stock of the variants whose expectation failed'),
+    .describe(
+      'precondition-failed: the current stock of the variants whose expectation failed. conflict: that of the variants of which a move’s source has too few',
+    ),
 }

@@ -8,11 +8,13 @@ import { stockPages, stockScript } from './admin/page.ts'
 import { stockSection } from './admin/product-stock.ts'
 import { listStockCells } from './admin/summaries.ts'
 import { stockRoutes, stockEvents, stockProblemFields } from './api.ts'
+import { stocktakingRoutes } from './stocktaking-api.ts'
+import { storeRoutes } from './stores-api.ts'
 
 /** The stock of variants. */
 export const stockFeature = defineFeature({
   needs: [catalogFeature],
-  routes: [stockRoutes, stockPages, backorderRoutes, backorderPages],
+  routes: [stockRoutes, stocktakingRoutes, storeRoutes, stockPages, backorderRoutes, backorderPages],
   menu: [
     { section: 'products', position: 30, href: '/admin/stock', label: msg('Stock') },
     { section: 'settings', position: 80, href: '/admin/backorders', label: msg('Backorders') },

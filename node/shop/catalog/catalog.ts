@@ -10,6 +10,7 @@ import { invalidRequest } from '#util/field-errors.ts'
 import { createPageSchema, handleSchema, omitUndefined, text } from '#util/id-schemas.ts'
 import type { CommandId, Handle, Sku, VariantId } from '#util/ids.ts'
 import { trackReads, trackValue } from '#util/read-set.ts'
+import { BarcodeIndex } from './barcodes.ts'
 import { decodeProduct, parseProduct, parseStoredProduct } from './canonical.ts'
 import { writeCatalog } from './commands.ts'
 import { applyImageCopies } from './image-urls.ts'
@@ -82,6 +83,7 @@ export class CatalogService {
   readonly #products: ProductTable
   /** The reads for the lines of a cart or an order. The response cache does not track them. */
   readonly lines: Pick<ProductTable, 'getForLine' | 'preload' | 'listSiblings'>
+  readonly barcodes: BarcodeIndex
   /** See `ProductTable.preloadInSlices`. */
   readonly preloadInSlices = (lines: Lines) => this.#products.preloadInSlices(lines, this.#options.clock)
   readonly version = trackValue(() => this.#options.replicator.state().version)
@@ -110,6 +112,7 @@ export class CatalogService {
   constructor(options: CatalogOptions) {
     this.#options = options
     this.lines = this.#products = options.shop.products
+    this.barcodes = new BarcodeIndex(this.#products, options.clock)
     options.log.handleQuery(historyQuery, (request) => options.shop.history.page(omitUndefined(request)))
     options.log.handleQuery(lastImportsQuery, ({ handles }) =>
       options.shop.lastImports.list(handles, lastImportsSizeBytesMax),

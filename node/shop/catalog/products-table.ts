@@ -147,6 +147,20 @@ export class ProductTable extends Table {
     return parsed
   }
 
+  /** Returns the ids and hashes of the rows that follow the row `after`. It reads only an index. */
+  listRowHashes(after: number, limit: number): { id: number; hash: number }[] {
+    const sql =
+      'SELECT id, row_hash AS hash FROM products INDEXED BY products_hashes WHERE id > ? ORDER BY id LIMIT ?'
+    return this.connection.all(sql, after, limit)
+  }
+
+  /** Returns the barcodes of the product in a row. */
+  listBarcodes(id: number): { variant: VariantId; barcode: string }[] {
+    const sql = `SELECT value ->> 'id' AS variant, value ->> 'barcode' AS barcode
+      FROM products, jsonb_each(products.json, '$.variants') WHERE products.id = ? AND barcode IS NOT NULL`
+    return this.connection.all(sql, id)
+  }
+
   /** Returns only the product of `read`. */
   get(handle: Handle): Product | null {
     return this.read(handle)?.product ?? null

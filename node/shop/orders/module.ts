@@ -28,6 +28,8 @@ import { UnpaidTable } from './placing/unpaid-table.ts'
 import { createReviewService } from './review/review.ts'
 import { indexOrders } from './search/indexing.ts'
 import { invoicedTrigger } from './search/order-index.ts'
+import { fillCommitted } from './stock/filling.ts'
+import { CommitmentService } from './stock/service.ts'
 
 /** Orders. The log accepts each order exactly once. */
 export const ordersModule = defineModule({
@@ -62,6 +64,7 @@ export const ordersModule = defineModule({
     order_facts_from: 'voters',
     order_number: 'voters',
     review_index: 'voters',
+    stock_committed_from: 'voters',
     orders_digest: { scope: 'voters', scrub: false },
   },
   jsonColumns: [
@@ -216,7 +219,7 @@ export const ordersModule = defineModule({
     invoicedTrigger,
   ],
   rows: (database, rows) => ({
-    orders: new OrderTable(database, rows.timelines, rows.events.createAppender(orderEventTypes), (feature) =>
+    orders: new OrderTable(database, rows, rows.events.createAppender(orderEventTypes), (feature) =>
       rows.supports(feature),
     ),
     deadlines: new DeadlineTable(database),
@@ -226,7 +229,7 @@ export const ordersModule = defineModule({
   localRows: (database) => ({ outbox: new OutboxTable(database) }),
   rpcs: [orderPlaceRpc, pendingOrdersRpc],
   changes: [orderOutcomeChanges],
-  commands: [...orderCommands, indexOrders, fillFacts],
+  commands: [...orderCommands, indexOrders, fillFacts, fillCommitted],
   events: {
     types: orderEventTypes,
     payload: {
@@ -261,6 +264,7 @@ export const ordersModule = defineModule({
       expiry: { start: () => expireUnpaidOrders(core, staff) },
       review: createReviewService(core),
       balances: createBalanceService(core),
+      commitments: new CommitmentService(core),
     }
   },
 })

@@ -35,6 +35,7 @@ import type { CommittedPage, OrderPageQuery } from './requests.ts'
 import type { ReturnHooks } from './return-hooks.ts'
 import { ReviewTable } from './review/review-table.ts'
 import { OrderIndex } from './search/order-index.ts'
+import { CommitmentTable } from './stock/commitments-table.ts'
 import { contactEmail, formerLocale, parseOrder, toOrder, valueOf, type OrderRow } from './stored-order.ts'
 
 /**
@@ -136,6 +137,7 @@ export class OrderTable extends Table {
   readonly review: ReviewTable
   readonly index: OrderIndex
   readonly facts: FactTable
+  readonly commitments: CommitmentTable
   /** The module of gift cards sets this. A program without that module has no order that needs it. */
   giftCards: GiftCardHooks | undefined
   /** The module of withdrawals sets this. A program without that module has no order that needs it. */
@@ -153,7 +155,7 @@ export class OrderTable extends Table {
 
   constructor(
     database: Database,
-    timelines: TimelineTable,
+    { timelines, stock }: { readonly timelines: TimelineTable } & Pick<StockRows, 'stock'>,
     appendEvent: AppendEvent<typeof orderEventTypes>,
     supports: (feature: Feature) => boolean,
   ) {
@@ -161,6 +163,8 @@ export class OrderTable extends Table {
     this.review = new ReviewTable(database)
     this.index = new OrderIndex(database)
     this.facts = new FactTable(database)
+    this.commitments = new CommitmentTable(database, stock.committed)
+    stock.causes.findOrderNumber = (id) => this.getHead(id)?.number ?? undefined
     this.#appendEvent = appendEvent
     this.#timelines = timelines
     this.#supports = supports
@@ -266,8 +270,12 @@ export class OrderTable extends Table {
       json,
     )
     this.#tally(order, json, 1)
-    if (this.state().count === 1) this.facts.begin(index)
+    if (this.state().count === 1) {
+      this.facts.begin(index)
+      this.commitments.begin()
+    }
     this.facts.put(order, index, false)
+    this.commitments.put(given, undefined, index)
     this.#newest.invalidate()
     this.appendEvent(order, order.number === null ? order.status : 'placed')
     if (Object.keys(pickPersonalData(order)).length === 0 && !hasOffer(order)) return order
@@ -353,6 +361,7 @@ export class OrderTable extends Table {
       'UPDATE orders SET status = ?, changed_index = ifnull(?, changed_index), json = ? WHERE id = ?'
     this.connection.run(sql, order.status, index, json, order.id)
     this.facts.put(order, row.log_index, row.has_facts === 1)
+    this.commitments.put(given, before, row.log_index)
     this.index.refresh(order.id)
     this.#newest.invalidate()
     this.touch(order.id)

@@ -9,6 +9,7 @@ import { variantIdSchema } from '#util/id-schemas.ts'
 import type { LogIndex, VariantId } from '#util/ids.ts'
 import { LruMap } from '#util/lru.ts'
 import { canSell, getBackorderThreshold, isLow, type StockLevel } from './stock.ts'
+import type { StoreId } from './stores.ts'
 
 const rowSchema = z.object({
   variant: variantIdSchema,
@@ -17,6 +18,8 @@ const rowSchema = z.object({
   soldOutIndex: z.int().min(0),
   backorderThreshold: z.int().min(0).nullable(),
   isLow: z.literal([0, 1]),
+  /** The ids of the stores that have units, joined by spaces. An older node sends none. */
+  stores: z.string().optional(),
   revision: z.int().min(0),
 })
 type Row = z.infer<typeof rowSchema>
@@ -38,11 +41,11 @@ export const availabilityChanges = tableChanges({
 const cachedMax = 20_000
 
 const select = `SELECT variant, is_sold_out AS isSoldOut, sold_out_index AS soldOutIndex,
-  backorder_threshold AS backorderThreshold, is_low AS isLow, revision FROM availability`
+  backorder_threshold AS backorderThreshold, is_low AS isLow, stores, revision FROM availability`
 
 /**
  * The `availability` table, which every node has. It has a row for each variant that was ever sold out, low
- * in stock, or allowed to be oversold. `revision` is the log index of the row's last change.
+ * in stock, allowed to be oversold, or in a store. `revision` is the log index of the row's last change.
  */
 export class AvailabilityTable extends Table {
   readonly #newest = new CachedMax(this.connection, 'SELECT max(revision) FROM availability')
@@ -88,6 +91,12 @@ export class AvailabilityTable extends Table {
     return this.newestIndex() > 0 ? (this.#get(variant)?.backorderThreshold ?? null) : null
   }
 
+  /** Returns the stores that have units of a variant. */
+  listStores(variant: VariantId): StoreId[] {
+    const stores = this.newestIndex() > 0 ? this.#get(variant)?.stores : undefined
+    return stores ? stores.split(' ') : []
+  }
+
   /** Takes a JSON array of variant ids, and returns the entries of their `OutOfStock` as JSON. */
   findOutOfStock(variantsJson: string): string {
     const sql = `SELECT json_group_array(json_array(variant, iif(is_sold_out, 'sold-out', 'backordered')))
@@ -107,8 +116,15 @@ export class AvailabilityTable extends Table {
       soldOutIndex,
       backorderThreshold: getBackorderThreshold(level),
       isLow: isLow(level) ? 1 : 0,
+      stores: before?.stores,
       revision: index,
     })
+  }
+
+  /** Stores which stores have units of a variant after the log entry at `index`. */
+  setStores(variant: VariantId, stores: readonly StoreId[], index: LogIndex): void {
+    const initial = { variant, isSoldOut: 0, soldOutIndex: 0, backorderThreshold: null, isLow: 0 } as const
+    this.put({ ...(this.#get(variant) ?? initial), stores: stores.join(' '), revision: index })
   }
 
   #get(variant: VariantId): Row | null {
@@ -120,12 +136,21 @@ export class AvailabilityTable extends Table {
   }
 
   put(row: Row): void {
-    const { variant, isSoldOut, soldOutIndex, backorderThreshold, revision } = row
+    const { variant, isSoldOut, soldOutIndex, backorderThreshold, stores = '', revision } = row
     this.#reportFlip(variant, isSoldOut)
     const sql = `INSERT OR REPLACE INTO availability (variant, is_sold_out, sold_out_index,
-      backorder_threshold, is_low, revision)
-      VALUES (?, ?, ?, ?, ?, ?)`
-    this.connection.run(sql, variant, isSoldOut, soldOutIndex, backorderThreshold, row.isLow, revision)
+      backorder_threshold, is_low, stores, revision)
+      VALUES (?, ?, ?, ?, ?, ?, ?)`
+    this.connection.run(
+      sql,
+      variant,
+      isSoldOut,
+      soldOutIndex,
+      backorderThreshold,
+      row.isLow,
+      stores,
+      revision,
+    )
     this.#cache.delete(variant)
     this.#newest.invalidate()
     this.version += 1

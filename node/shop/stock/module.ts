@@ -6,16 +6,28 @@ import { catalogModule } from '#node/shop/catalog/module.ts'
 import { variantIdSchema } from '#util/id-schemas.ts'
 import type { Handle, VariantId } from '#util/ids.ts'
 import { AvailabilityTable, availabilityChanges } from './availability-table.ts'
-import { importProducts, updateStock } from './commands.ts'
+import { importProducts } from './commands.ts'
+import { countStock } from './counts.ts'
+import { receiveDelivery } from './deliveries.ts'
 import { StockService } from './service.ts'
+import { setStores } from './set-stores.ts'
 import { StockTable, stockEventTypes } from './stock-table.ts'
 import { stockItemSchema } from './stock.ts'
+import { updateStock } from './updates.ts'
 
 /** Stock. The log entry that places an order also takes its units. */
 export const stockModule = defineModule({
   name: 'stock',
   needs: [catalogModule],
-  tables: { stock: 'voters', stock_edits: 'voters', availability: 'every-node' },
+  tables: {
+    stock: 'voters',
+    stock_edits: 'voters',
+    store_stock: 'voters',
+    stock_committed: 'voters',
+    stock_history: 'voters',
+    stock_deliveries: 'voters',
+    availability: 'every-node',
+  },
   migrations: {
     shop: [
       `CREATE TABLE stock (
@@ -45,6 +57,24 @@ export const stockModule = defineModule({
           PRIMARY KEY (variant, round)
         ) WITHOUT ROWID`,
       },
+      {
+        level: 5,
+        additive: `ALTER TABLE availability ADD COLUMN stores TEXT NOT NULL DEFAULT '';
+          CREATE TABLE store_stock (
+            variant TEXT NOT NULL, store TEXT NOT NULL, quantity INTEGER NOT NULL, PRIMARY KEY (variant, store)
+          ) WITHOUT ROWID;
+          CREATE TABLE stock_committed (
+            variant TEXT NOT NULL, store TEXT NOT NULL, units INTEGER NOT NULL, PRIMARY KEY (variant, store)
+          ) WITHOUT ROWID;
+          CREATE TABLE stock_history (
+            variant TEXT NOT NULL, number INTEGER NOT NULL, at_ms INTEGER NOT NULL, store TEXT NOT NULL,
+            delta INTEGER NOT NULL, quantity INTEGER, json TEXT NOT NULL,
+            PRIMARY KEY (variant, number)
+          ) WITHOUT ROWID;
+          CREATE TABLE stock_deliveries (
+            reference TEXT PRIMARY KEY COLLATE NOCASE, day TEXT NOT NULL, hash TEXT NOT NULL
+          ) WITHOUT ROWID;`,
+      },
     ],
   },
   rows: (database, rows) => {
@@ -53,7 +83,11 @@ export const stockModule = defineModule({
     return { availability, stock: new StockTable(database, availability, rows, appendEvent) }
   },
   changes: [availabilityChanges],
-  commands: [updateStock, importProducts],
+  commands: [updateStock, importProducts, countStock, receiveDelivery, setStores],
+  observe({ stock }, { actor }) {
+    stock.causes.actor = actor?.name
+    return null
+  },
   events: {
     types: [...stockEventTypes, ...productEventTypes],
     payload: {
@@ -65,7 +99,7 @@ export const stockModule = defineModule({
       backordered: z.array(variantIdSchema),
     },
     load: ({ stock, availability, products }, { type, subject }) => {
-      if (type.startsWith('stock.')) return { stock: stock.getItem(subject as VariantId) }
+      if (type.startsWith('stock.')) return { stock: stock.listItems([subject as VariantId])[0] }
       const product = availability.newestIndex() === 0 ? null : products.text(subject as Handle)
       const variants = product === null ? [] : parseProduct(product).variants
       const ids = variants.map((variant) => variant.id)

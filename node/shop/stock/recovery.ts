@@ -8,8 +8,8 @@ const inCatalog = 'variant IN (SELECT id FROM variants)'
 /**
  * Rebuilds the `stock` table of a recovered non-voter, which is missing or outdated, from its `availability`
  * table. A sold-out variant gets the quantity 0, and a variant that may be oversold gets its units in stock.
- * A variant that has become available again is no longer tracked, because its quantity is unknown. This scans
- * both tables, so the node must be stopped.
+ * A variant that has become available again is no longer tracked, because its quantity is unknown. The stores'
+ * quantities are unknown too, and become 0. This scans the tables, so the node must be stopped.
  */
 export function recoverStock(connection: Connection): void {
   connection.run(`DELETE FROM stock
@@ -20,5 +20,7 @@ export function recoverStock(connection: Connection): void {
     WHERE (is_sold_out = 1 OR backorder_threshold IS NOT NULL) AND ${inCatalog}`)
   connection.run(`UPDATE availability SET is_low = 0 WHERE is_low = 1
     AND variant NOT IN (SELECT variant FROM stock WHERE quantity <= ${lowQuantityMax})`)
+  connection.run('DELETE FROM store_stock')
+  connection.run("UPDATE availability SET stores = '' WHERE stores != ''")
   connection.invalidateCaches()
 }

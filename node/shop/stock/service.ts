@@ -1,17 +1,38 @@
 import { chunk } from 'es-toolkit/array'
 import { z } from 'zod'
 import type { Core } from '#node/core/core.ts'
+import { commandResultSchema, type CommandResult } from '#node/core/log/outcome.ts'
 import type { QueryOptions } from '#node/core/log/reads.ts'
-import { query } from '#node/core/module.ts'
+import { query, succeeded } from '#node/core/module.ts'
 import { changeTimeoutMs, type CatalogService } from '#node/shop/catalog/catalog.ts'
 import type { CatalogChangeResult } from '#node/shop/catalog/product.ts'
 import { variantsMax } from '#node/shop/catalog/variant.ts'
+import type { SettingValue } from '#node/shop/settings/setting.ts'
 import { dayMs } from '#util/durations.ts'
-import { text, variantIdSchema } from '#util/id-schemas.ts'
+import { SoukError } from '#util/errors.ts'
+import { invalidField } from '#util/field-errors.ts'
+import { omitUndefined, text, variantIdSchema } from '#util/id-schemas.ts'
 import type { CommandId, VariantId } from '#util/ids.ts'
+import { withValues } from '#util/message.ts'
 import { trackReads, trackValue } from '#util/read-set.ts'
 import { availabilityChanges, type AvailabilityTable } from './availability-table.ts'
-import { importProducts, updateStock } from './commands.ts'
+import { importProducts } from './commands.ts'
+import { countedRowSchema, countSchema, type Count, type CountedRow } from './count-schemas.ts'
+import { countStock, decideCount } from './counts.ts'
+import { decideDelivery, receiveDelivery } from './deliveries.ts'
+import {
+  deliveryResultSchema,
+  deliverySchema,
+  type Delivery,
+  type DeliveryResult,
+} from './delivery-schemas.ts'
+import {
+  stockHistoryEntrySchema,
+  stockHistoryQuerySchema,
+  type StockHistoryEntry,
+  type StockHistoryQuery,
+} from './history.ts'
+import { setStores } from './set-stores.ts'
 import type { StockRows } from './stock-table.ts'
 import {
   countBackordered,
@@ -25,20 +46,22 @@ import {
   type StockChange,
   type StockEdit,
   type StockItem,
-  type StockLevel,
   type TrackedFilter,
+  type UpdatedLevel,
   type VariantStock,
 } from './stock.ts'
+import { stocksLevel, storeIdSchema, type Store, type StoreId } from './stores.ts'
+import { updateStock } from './updates.ts'
 
 const levelsQuery = query('stock-levels', {
   level: 1,
-  request: z.object({ variants: z.array(variantIdSchema).max(variantsMax) }),
+  request: z.object({ variants: z.array(variantIdSchema).max(variantsMax), store: storeIdSchema.optional() }),
   response: z.array(variantStockSchema),
 })
 
 const editsQuery = query('stock-edits', {
   level: 4,
-  request: levelsQuery.request,
+  request: z.object({ variants: z.array(variantIdSchema).max(variantsMax) }),
   response: z.array(z.array(stockEditSchema)),
 })
 
@@ -48,9 +71,43 @@ const pageQuery = query('stock-page', {
     filter: trackedFilterSchema,
     after: text().max(2_000),
     limit: z.int().min(1).max(stockChangesMax),
+    store: storeIdSchema.optional(),
   }),
   response: z.array(stockItemSchema),
 })
+
+const historyQuery = query('stock-history', {
+  level: stocksLevel,
+  request: stockHistoryQuerySchema.extend({ variant: variantIdSchema }),
+  response: z.array(stockHistoryEntrySchema),
+})
+
+const countPreviewQuery = query('stock-count-preview', {
+  level: stocksLevel,
+  request: countSchema,
+  response: commandResultSchema,
+})
+
+const deliveryPreviewQuery = query('stock-delivery-preview', {
+  level: stocksLevel,
+  request: deliverySchema,
+  response: commandResultSchema,
+})
+
+/** How many rows of a count one log entry has. */
+const countedPerEntry = 1_000
+
+/** The options of a read of one stock. Without a `store`, it reads the main stock. */
+type ReadOptions = QueryOptions & { readonly store?: StoreId | undefined }
+
+/**
+ * Returns the value of a preview, or throws the error with which the command would fail. A query can't throw that
+ * itself, because its sender would try another voter.
+ */
+function unwrap<Value>(result: CommandResult, schema: z.ZodType<Value>): Value {
+  if (!result.ok) throw new SoukError(result.code, result.message, result.data)
+  return schema.parse(result.value)
+}
 
 type ImportOptions = {
   readonly by: string
@@ -89,17 +146,36 @@ export class StockService {
    */
   readonly wasAnySoldOut = trackValue(() => this.#availability.newestIndex() > 0)
 
+  /** Returns the stores, from the local replica. A cached page that reads them is rendered again if they change. */
+  readonly listStores = (): readonly Store[] => JSON.parse(this.#storesJson()) as Store[]
+  readonly #storesJson = trackValue(() => JSON.stringify(this.readStores().value))
+
   constructor(context: Core<StockRows>, catalog: CatalogService) {
     this.#catalog = catalog
     this.#context = context
     this.#availability = context.shop.availability
     const { changes, log, shop } = context
     changes.replicate(availabilityChanges, shop.availability)
-    log.handleQuery(levelsQuery, ({ variants }) =>
-      variants.map((variant) => ({ variant, level: shop.stock.get(variant) })),
-    )
+    log.handleQuery(levelsQuery, ({ variants, store }) => shop.stock.list(variants, this.#checkStore(store)))
     log.handleQuery(editsQuery, ({ variants }) => variants.map((variant) => shop.stock.edits.list(variant)))
-    log.handleQuery(pageQuery, ({ filter, after, limit }) => shop.stock.page(filter, after, limit))
+    log.handleQuery(pageQuery, ({ filter, after, limit, store }) =>
+      shop.stock.page(filter, after, limit, this.#checkStore(store)),
+    )
+    log.handleQuery(historyQuery, ({ variant, ...page }) => shop.stock.causes.page(variant, page))
+    log.handleQuery(countPreviewQuery, (count) => {
+      const rows = decideCount(shop, count)
+      return (Array.isArray(rows) ? succeeded(rows) : rows).result
+    })
+    log.handleQuery(deliveryPreviewQuery, (delivery) => {
+      const result = decideDelivery(shop, delivery)
+      return ('rows' in result ? succeeded(result) : result).result
+    })
+  }
+
+  /** @throws `invalid-request` */
+  #checkStore(id: StoreId | undefined): StoreId | undefined {
+    if (id === undefined || this.#context.shop.stock.stores.find(id)) return id
+    throw invalidField('store', withValues('no store has the id {id}', { id }))
   }
 
   /**
@@ -133,10 +209,19 @@ export class StockService {
    * Returns the stock of the variants, in the same order. It makes one linearizable read per 2,048 variants.
    * @throws `no-primary`
    */
-  async getLevels(variants: readonly VariantId[], options?: QueryOptions): Promise<VariantStock[]> {
+  async getLevels(
+    variants: readonly VariantId[],
+    { store, ...options }: ReadOptions = {},
+  ): Promise<VariantStock[]> {
     const levels: VariantStock[] = []
     for (const some of chunk(variants, variantsMax))
-      levels.push(...(await this.#context.log.query(levelsQuery, { variants: some }, options)))
+      levels.push(
+        ...(await this.#context.log.query(
+          levelsQuery,
+          { variants: some, ...omitUndefined({ store }) },
+          options,
+        )),
+      )
     return levels
   }
 
@@ -162,20 +247,102 @@ export class StockService {
     filter: TrackedFilter,
     after: string,
     limit: number,
-    options?: QueryOptions,
+    { store, ...options }: ReadOptions = {},
   ): Promise<StockItem[]> {
-    return await this.#context.log.query(pageQuery, { filter, after, limit }, options)
+    return await this.#context.log.query(
+      pageQuery,
+      { filter, after, limit, ...omitUndefined({ store }) },
+      options,
+    )
   }
 
   /**
    * Applies up to 500 changes atomically, and returns the new stock in the same order. Idempotent per
-   * `command` for 24 hours.
+   * `command` for 24 hours. A change with `onHand` needs the shop's day as `today`.
    * @throws `precondition-failed` with `conflicts`, `not-found` with `variants`, `conflict`, `no-primary`,
    * `outcome-unknown`
    */
-  async update(changes: readonly StockChange[], command?: CommandId): Promise<(StockLevel | null)[]> {
+  async update(
+    changes: readonly StockChange[],
+    command?: CommandId,
+    today?: string,
+  ): Promise<(UpdatedLevel | null)[]> {
     const { log } = this.#context
-    return await log.propose(updateStock, command, { changes: [...changes] }, { waitLocal: true })
+    return await log.propose(
+      updateStock,
+      command,
+      { changes: [...changes], ...omitUndefined({ today }) },
+      { waitLocal: true },
+    )
+  }
+
+  /**
+   * Applies a count of any number of variants, each named once, and returns a result for each row. Each 1,000 rows
+   * are one log entry, so an error may leave the earlier rows applied. The same count can then be sent again.
+   * @param toCommandId Makes the count idempotent for 24 hours. It returns the id for each batch, from 0.
+   * @throws `not-found` for the store, `conflict`, `no-primary`, `outcome-unknown`
+   */
+  async count(count: Count, toCommandId?: (batch: number) => CommandId): Promise<CountedRow[]> {
+    const results: CountedRow[] = []
+    for (const [batch, rows] of chunk(count.rows, countedPerEntry).entries()) {
+      const options = { timeoutMs: changeTimeoutMs, waitLocal: true }
+      results.push(
+        ...(await this.#context.log.propose(countStock, toCommandId?.(batch), { ...count, rows }, options)),
+      )
+    }
+    return results
+  }
+
+  /** Returns what `count` would return now, and changes nothing. */
+  async previewCount(count: Count): Promise<CountedRow[]> {
+    const results: CountedRow[] = []
+    for (const rows of chunk(count.rows, countedPerEntry))
+      results.push(
+        ...unwrap(
+          await this.#context.log.query(countPreviewQuery, { ...count, rows }),
+          countedRowSchema.array(),
+        ),
+      )
+    return results
+  }
+
+  /**
+   * Receives a delivery, or with a `source` moves units, in one log entry. Its reference makes it idempotent.
+   * @throws `conflict` if the reference was used for other goods, or with `conflicts` if the source has too few
+   * units; `not-found` for a store, `no-primary`, `outcome-unknown`
+   */
+  async receive(delivery: Delivery): Promise<DeliveryResult> {
+    const options = { timeoutMs: changeTimeoutMs, waitLocal: true }
+    return await this.#context.log.propose(receiveDelivery, undefined, delivery, options)
+  }
+
+  /** Returns or throws what `receive` would now, and changes nothing. */
+  async previewDelivery(delivery: Delivery): Promise<DeliveryResult> {
+    return unwrap(await this.#context.log.query(deliveryPreviewQuery, delivery), deliveryResultSchema)
+  }
+
+  /**
+   * Returns a page of the changes of a variant's quantities, newest first. There are none below feature level 5.
+   * @throws `no-primary`
+   */
+  async listHistory(variant: VariantId, page: StockHistoryQuery): Promise<StockHistoryEntry[]> {
+    const { log } = this.#context
+    return log.supports(historyQuery) ? await log.query(historyQuery, { variant, ...page }) : []
+  }
+
+  /** Returns the stores with the revision of their list, from the local replica. */
+  readStores(): SettingValue<readonly Store[]> {
+    return this.#context.shop.stock.stores.read()
+  }
+
+  /**
+   * Replaces the list of stores, and returns its new revision.
+   * @throws `precondition-failed` if `revision` is stale, `conflict` if a store that is left out is in use,
+   * `invalid-request`, `no-primary`, `outcome-unknown`
+   */
+  async setStores(stores: readonly Store[], revision: number): Promise<number> {
+    const body = { stores: [...stores], revision }
+    return (await this.#context.log.propose(setStores, undefined, body, { waitLocal: true })).revision
   }
 
   /**

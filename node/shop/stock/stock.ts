@@ -4,6 +4,7 @@ import type { VariantInfo } from '#node/shop/catalog/queries.ts'
 import { variantReferenceShape, variantsMax } from '#node/shop/catalog/variant.ts'
 import { handleSchema, skuSchema, text, variantIdSchema } from '#util/id-schemas.ts'
 import type { VariantId } from '#util/ids.ts'
+import { storeIdSchema } from './stores.ts'
 
 /** The largest quantity that staff can set, add or subtract. */
 export const stockQuantityMax = 1_000_000_000
@@ -17,6 +18,11 @@ export const lowQuantityMax = 5
 
 /** A quantity that staff set, add or subtract. */
 export const stockQuantitySchema = z.int().min(-stockQuantityMax).max(stockQuantityMax)
+
+/** Units that were counted, delivered or moved. */
+export const stockUnitsSchema = z.int().min(0).max(stockQuantityMax)
+/** The length limit of the reference of a count, a delivery or a move, in characters. */
+export const stockReferenceLengthMax = 100
 
 export const stockLevelSchema = z.object({
   /** The units that can still be ordered. It is negative if the variant is oversold. */
@@ -42,6 +48,12 @@ export const stockChangeSchema = z.object({
   expectedQuantity: z.int().nullable().optional(),
   /** Precondition: the variant is tracked already. */
   mustBeTracked: z.boolean().optional(),
+  /** The store whose quantity changes. Tracking and overselling belong to the variant. */
+  store: storeIdSchema.optional(),
+  /** A count: sets the quantity to these units less the committed ones. */
+  onHand: stockUnitsSchema.optional(),
+  /** Precondition (compare-and-set): the current units on hand, or null for a variant that is not tracked. */
+  expectedOnHand: z.int().nullable().optional(),
 })
 /** A change to the stock of one variant. */
 export type StockChange = z.infer<typeof stockChangeSchema>
@@ -54,13 +66,32 @@ export const stockEditSchema = z.object({ round: z.int().min(0), quantity: z.int
 /** A quantity that staff entered in an export, and that an import has applied. */
 export type StockEdit = z.infer<typeof stockEditSchema>
 
+/** A variant's stock after a change. */
+export type UpdatedLevel = StockLevel & Pick<VariantStock, 'committed'>
+
 /** A variant with its stock, which is null if it is not tracked. */
-export const variantStockSchema = z.object({ variant: variantIdSchema, level: stockLevelSchema.nullable() })
+export const variantStockSchema = z.object({
+  variant: variantIdSchema,
+  level: stockLevelSchema.nullable(),
+  /** The units that open orders have yet to ship. Absent until an upgrade is finalized and they are added up. */
+  committed: z.int().optional(),
+})
 /** A variant with its stock. */
 export type VariantStock = z.infer<typeof variantStockSchema>
 
 /** A variant whose precondition failed, with its current quantity, which is null if it is not tracked. */
-export type StockConflict = { readonly variant: VariantId; readonly quantity: number | null }
+export type StockConflict = {
+  readonly variant: VariantId
+  readonly quantity: number | null
+  readonly store?: string | undefined
+  /** Set if the change was a count. */
+  readonly onHand?: number | null
+}
+
+/** Returns the units on the shelf, or null if the variant is not tracked or its committed units are not known. */
+export function countOnHand({ level, committed }: Pick<VariantStock, 'level' | 'committed'>): number | null {
+  return level === null || committed === undefined ? null : level.quantity + committed
+}
 
 /** A variant with its stock and its names. `title` includes the product's title. */
 export const stockItemSchema = variantStockSchema.extend({

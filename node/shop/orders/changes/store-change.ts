@@ -36,9 +36,12 @@ function release(
   after: OrderRecord,
   index: LogIndex,
 ): void {
-  const earlier = countPlaces(before).stock
-  for (const [line, units] of countPlaces(after).stock.entries())
-    if (units !== earlier[line]) stock.add(after.lines[line]!.variant, units - earlier[line]!, index)
+  const [earlier, later] = [countPlaces(before), countPlaces(after)]
+  for (const [line, { variant }] of after.lines.entries()) {
+    const units = later.stock[line]! - earlier.stock[line]!
+    const reason = later.restocked[line] === earlier.restocked[line] ? 'order' : 'return'
+    if (units !== 0) stock.add({ variant, units }, { reason, order: after.id }, index)
+  }
   const code = after.quote?.discountCode ?? null
   if (isAborted(before.status, after.status) && !hasShipment(after)) {
     if (code !== null) discounts.release(code, after.id)

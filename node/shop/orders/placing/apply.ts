@@ -184,7 +184,8 @@ export function applyOrderPlace(
   const paid = payment ? withEntry(order, payment) : order
   const result = insert(tables, paid, index, tags)
   if (isUnverified) tables.orders.appendEvent(order, 'held')
-  for (const { variant, quantity } of sumByVariant(order.lines)) tables.stock.add(variant, -quantity, index)
+  for (const { variant, quantity } of sumByVariant(order.lines))
+    tables.stock.add({ variant, units: -quantity }, { reason: 'order', order: order.id }, index)
   tables.discounts.addUses(order.quote?.promotions, 1)
   if (discount !== undefined)
     tables.discounts.use(discount, order.id, discount.isOncePerCustomer ? toCustomer(tables, order) : null)

@@ -31,6 +31,7 @@ test('every command writes to the audit log, unless it is on the list of command
     'order.expire',
     'order.issue-held-invoice',
     'order.pack',
+    'orders.fill-committed',
     'orders.fill-facts',
     'payment.capture',
     'payment.caught-up',

@@ -46,7 +46,12 @@ export class PricedOrder {
         [],
       )
       for (const line of order.lines)
-        tables.stock.set(line.variant, { quantity: 0, allowsOversell: false }, index)
+        tables.stock.set(
+          line.variant,
+          { quantity: 0, allowsOversell: false },
+          { reason: 'adjustment' },
+          index,
+        )
     })
   }
 

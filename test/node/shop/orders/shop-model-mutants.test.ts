@@ -38,8 +38,8 @@ const errors: Record<Invariant, Record<string, () => void>> = {
   },
   stock: {
     'units are never restocked': () =>
-      mutate(StockTable.prototype, 'add', (original, variant, units, index) =>
-        original(variant, Math.min(0, units), index),
+      mutate(StockTable.prototype, 'add', (original, change, cause, index) =>
+        original({ ...change, units: Math.min(0, change.units) }, cause, index),
       ),
   },
   status: {
@@ -101,7 +101,12 @@ const errors: Record<Invariant, Record<string, () => void>> = {
   refusals: {
     'a refused change has already restocked a unit': () =>
       mutate(cardRefunds, 'withCards', (original, tables, order, change, plan) => {
-        if ('problem' in plan) tables.stock.add(order.lines[0]!.variant, 1, 1)
+        if ('problem' in plan)
+          tables.stock.add(
+            { variant: order.lines[0]!.variant, units: 1 },
+            { reason: 'order', order: order.id },
+            1,
+          )
         return original(tables, order, change, plan)
       }),
   },

@@ -17,7 +17,7 @@ const digits = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_
 export const stockKeys = { quantity: '#', allowsOversell: '+', state: '=' } as const
 
 /** Returns the stamp of a value. Two values share one in 16 million cases, which only causes a question. */
-export function stamp(value: unknown): string {
+function stamp(value: unknown): string {
   const checksum = crc32(toText(value))
   let text = ''
   for (let at = 0; at < stampLength; at += 1) text += digits[(checksum >>> (6 * at)) & 63]!

@@ -61,6 +61,8 @@ function saveDraft(values) {
  * @param {string | boolean} value
  */
 function setValue(control, value) {
+  // A group of one radio button is that button, and setting its value would change what it submits.
+  if (control.type === 'radio') return void (control.checked = control.value === value)
   if (control.value === value) return
   if (control.type === 'checkbox') control.checked = !!value
   else if (control.options === undefined || [...control.options].some((option) => option.value === value))

@@ -130,6 +130,8 @@ export type Line = {
   /** The weight of one unit, or null if the catalog has no weight or a weight of 0. */
   readonly weightGrams: number | null
   readonly requiresShipping: boolean
+  /** The id of the shipping class, or null. The line of an order has the class with which it was ordered. */
+  readonly shippingClass: string | null
   readonly fields: FieldValues
 }
 /**

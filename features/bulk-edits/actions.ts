@@ -30,6 +30,7 @@ import { productStatusSchema, type Product, type ProductChange } from '#node/sho
 import {
   describeVariant,
   findFormerPrice,
+  shippingClassIdSchema,
   type Variant,
   type VariantPatch,
 } from '#node/shop/catalog/variant.ts'
@@ -90,6 +91,7 @@ export const bulkBody = z
         .extend({ kind: z.literal('attribute') })
         .describe('Replaces the values of one attribute. Without values, the attribute is removed'),
       z.strictObject({ kind: z.literal('tax-class'), taxClass: taxClassField }),
+      z.strictObject({ kind: z.literal('shipping-class'), shippingClass: shippingClassIdSchema.nullable() }),
       z.strictObject({ kind: z.literal('taxable'), taxable: z.boolean() }),
       z.strictObject({
         kind: z.literal('price-percent'),
@@ -207,6 +209,7 @@ function findInheritedEnd(
  */
 function changeVariant(shop: AppContext, variant: Variant, change: VariantChange) {
   if (change.kind === 'tax-class') return { taxClass: change.taxClass }
+  if (change.kind === 'shipping-class') return { shippingClass: change.shippingClass }
   if (change.kind === 'taxable') return { taxable: change.taxable }
   const { price } = variant
   const regular = findFormerPrice(variant) ?? price

@@ -36,6 +36,7 @@ import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { isRefusal } from '#http/core/values/numbers.ts'
 import { readPercent } from '#http/core/values/rates.ts'
 import { readSaleEnd, readSaleStart } from '#http/shop/catalog/admin/sale-end.ts'
+import { listShippingClassChoices } from '#http/shop/catalog/admin/shipping-classes.ts'
 import { listTaxClassChoices, parseTaxClassChoice } from '#http/shop/catalog/admin/tax-classes.ts'
 import { productLink } from '#http/shop/catalog/paths.ts'
 import { productSelectionForms } from '#http/shop/catalog/slots.ts'
@@ -43,6 +44,9 @@ import { splitLines } from '#node/shop/catalog/attributes.ts'
 import { hasErrorCode } from '#util/errors.ts'
 import { invalidRequest } from '#util/field-errors.ts'
 import { type BulkReport, applyBulkChange, bulkBody, getEndingStep } from './actions.ts'
+
+/** The start of an action that sets a shipping class. The class's id follows, or nothing to remove it. */
+const classPrefix = 'shipping-class:'
 
 const actions = [
   ['active', msg('Publish')],
@@ -81,8 +85,17 @@ function actionInputs(shop: AppContext, typed: FormValues): Html {
   const taxActions = listTaxClassChoices(shop.node.quotes.taxClasses()).map(
     ([choice, name]) => [choice, t('Set tax class: {name}', { name })] as const,
   )
+  const classes = listShippingClassChoices(shop)
+  const classActions = [
+    ...classes,
+    ...(classes.length > 0 ? [['', t('shipping class|None')] as const] : []),
+  ].map(([id, name]) => [classPrefix + id, t('Set shipping class: {name}', { name })] as const)
   const valuesLabel = t('Values, one per line')
-  const choices = [...actions.map(([choice, label]) => [choice, t(label)] as const), ...taxActions]
+  const choices = [
+    ...actions.map(([choice, label]) => [choice, t(label)] as const),
+    ...taxActions,
+    ...classActions,
+  ]
   return html`${select('action', t('Action'), choices, action)}
     <input
       name="value"
@@ -157,6 +170,8 @@ function parseChange(shop: AppContext, inputs: Action): unknown {
   const { action, value } = inputs
   const taxClass = parseTaxClassChoice(action)
   if (taxClass !== null) return { kind: 'tax-class', taxClass: taxClass || null }
+  if (action.startsWith(classPrefix))
+    return { kind: 'shipping-class', shippingClass: action.slice(classPrefix.length) || null }
   const read = readPercent({ text: value }, true)
   switch (action) {
     case 'price-percent':
@@ -213,6 +228,12 @@ const filterParsers = new Map<string, (text: string) => unknown>([
 ])
 
 function describeAction(shop: AppContext, action: string, value: string): string {
+  if (action.startsWith(classPrefix)) {
+    const name = listShippingClassChoices(shop).find(([id]) => classPrefix + id === action)?.[1]
+    return t('Set shipping class: {name}', {
+      name: name ?? (action.slice(classPrefix.length) || t('shipping class|None')),
+    })
+  }
   const read = readPercent({ text: value }, true)
   const percent = isRefusal(read) ? value : formatDecimal(read.percent, shop.i18n.locale)
   if (action === 'price-percent') return t('Adjust prices by {percent}%', { percent })

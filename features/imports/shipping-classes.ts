@@ -2,13 +2,19 @@
 
 import type { AppContext } from '#http/core/context.ts'
 import { quote } from '#http/core/csv/cells.ts'
-import { findShippingClass } from '#node/shop/quotes/shipping-classes.ts'
+import type { ShippingClass, ShippingClasses } from '#node/shop/quotes/shipping-classes.ts'
 import { withValues } from '#util/message.ts'
 import { holdBack, type ChangeRule } from './tax-classes.ts'
 
 const keptWarning = 'The shop has no shipping class {name}, so its variants keep the class that they have.'
 const draftWarning =
   'The shop has no shipping class {name}, so its products are not put on sale. Add the class under Settings → Shipping, import the file again, and then publish them.'
+
+/** Returns the class that has this id or this name in any case, as a file may spell it. */
+function findShippingClass({ classes }: ShippingClasses, typed: string): ShippingClass | undefined {
+  const wanted = typed.trim().toLowerCase()
+  return classes.find(({ id }) => id === wanted) ?? classes.find(({ name }) => name.toLowerCase() === wanted)
+}
 
 /**
  * Returns the rule that replaces the classes of a change, which a file may spell as ids or as names, with their

@@ -16,6 +16,7 @@ import type { Match } from './node/entries.ts'
 import { findProduct, isMessageContext, isValueContext } from './node/entry-ids.ts'
 import {
   listCheckoutTexts,
+  listShippingClassTexts,
   listCollectionTexts,
   listLookTexts,
   listPageTexts,
@@ -92,6 +93,7 @@ export function* listShopTexts(shop: AppContext): Generator<ShopText> {
   const { brand, theme } = shop.branding
   for (const { name } of content.pages) yield* listPageTexts(name, content.findPage(name) ?? {})
   yield* listCheckoutTexts(quotes.checkoutSettings, settings.read(paymentSetting).value)
+  yield* listShippingClassTexts(shop.node.shippingClasses.all)
   yield* listPromotionTexts(discounts.listPromotions())
   const labels = indexLabels({ brand, theme })
   for (const text of [...listLookTexts('brand', brand), ...listLookTexts('theme', theme)]) {

@@ -15,6 +15,7 @@ import {
   itemList,
   mutedText,
   quietNotice,
+  warningNotice,
 } from '#http/core/ui/components.ts'
 import { formatEmail } from '#http/core/ui/email.ts'
 import { formatSignedMoney } from '#http/core/ui/format.ts'
@@ -289,6 +290,18 @@ function shippingHtml({ shop, task, form, preview }: DraftPage): Content {
   return field({ ...form, typed }, { name: 'shippingMethod', label: t('Shipping method'), choices })
 }
 
+/** Warns of the items whose shipping class has no route with the method. Staff may save the draft anyway. */
+function unroutedHtml({ preview: { unrouted, lines } }: DraftPage): Html | '' {
+  if (unrouted === undefined) return ''
+  const items = [...new Set(unrouted.map((line) => lines[line]!.title))].join(', ')
+  return warningNotice(
+    t(
+      'Their shipping class does not allow this method to this country: {items}. A shopper could not order this.',
+      { items },
+    ),
+  )
+}
+
 /** Renders the choice of a payment method, even if there is only one, so that staff see how the order is paid. */
 function paymentHtml({ shop, form, message, currency: { code: currency } }: DraftPage): Html {
   const methods = shop.node.payments.listMethods({ currency })
@@ -361,8 +374,8 @@ function summaryHtml(page: DraftPage): Html {
   const { shop, preview, obstacle } = page
   const { warning, action } = describeOutcome(page)
   const formats = getAdminFormats(shop)
-  const totals = html`${shippingHtml(page)} ${totalsHtml(formats, preview.current, page.currency.code)}
-  ${balanceHtml(page)}`
+  const totals = html`${shippingHtml(page)} ${unroutedHtml(page)}
+  ${totalsHtml(formats, preview.current, page.currency.code)} ${balanceHtml(page)}`
   const confirm = html`${finePrint(warning)}
     <button name="confirm" value="${preview.current.total}">${action}</button>`
   return html`<section id="summary" class="box" ${refreshes('summary', 'change')}>

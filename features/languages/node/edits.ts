@@ -8,6 +8,7 @@ import type { Command, Observer } from '#node/core/log/commands.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { observeProductRenames } from '#node/shop/catalog/renames.ts'
 import type { CatalogRows } from '#node/shop/catalog/rows.ts'
+import { shippingClassesName } from '#node/shop/catalog/shipping-class.ts'
 import { automaticSetting } from '#node/shop/discounts/discounts-table.ts'
 import { settingsKind, type RecordsWrite } from '#node/shop/records/commands.ts'
 import { changesMax } from '#node/shop/records/messages.ts'
@@ -22,6 +23,7 @@ import { compareTexts, findReplaced } from './replacements.ts'
 import { isSameText } from './same-text.ts'
 import {
   listCheckoutTexts,
+  listShippingClassTexts,
   listCollectionTexts,
   listLookTexts,
   listPageTexts,
@@ -75,6 +77,7 @@ const listers = new Map<string, (name: string, value: object) => Original[]>([
   ['settings/brand', (_, value) => listBrandTexts(value)],
   ['settings/theme', listLookTexts],
   ['settings/checkout.settings', (_, value) => listCheckoutTexts(value)],
+  [`settings/${shippingClassesName}`, (_, value) => listShippingClassTexts(value)],
   [`settings/${automaticSetting}`, (_, value) => listPromotionTexts(Object.values(value))],
   ['settings/payment-methods', (_, value) => listCheckoutTexts({}, value)],
 ])
@@ -82,6 +85,7 @@ const listers = new Map<string, (name: string, value: object) => Original[]>([
 /** The settings with texts that have a command of their own, by the kind of that command. */
 const writtenSettings = new Map([
   ['checkout.configure', 'checkout.settings'],
+  ['shipping-classes.configure', shippingClassesName],
   ['discount.put', automaticSetting],
 ])
 

@@ -5,6 +5,7 @@ import type { Collection } from '#node/shop/collections/collection.ts'
 import type { Discount } from '#node/shop/discounts/discount.ts'
 import type { PaymentSettings } from '#node/shop/orders/payment-methods.ts'
 import type { CheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
+import type { ShippingClasses } from '#node/shop/quotes/shipping-classes.ts'
 import { toValueContext } from '#util/text-contexts.ts'
 import { mapTexts } from './look.ts'
 
@@ -96,4 +97,9 @@ export function listCheckoutTexts(
     // The note on invoices often has the seller's bank details.
     ...toTexts('payment', 'payments/invoices', { note: seller?.note }),
   ]
+}
+
+/** Returns the names of the shipping classes. */
+export function listShippingClassTexts({ classes = [] }: Partial<ShippingClasses>): Original[] {
+  return classes.flatMap(({ id, name }) => toTexts('shipping', `shipping/classes/${id}`, { name }))
 }

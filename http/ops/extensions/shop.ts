@@ -120,6 +120,7 @@ export function toProduct(shop: AppContext, given: StoredProduct, prices?: Shown
 
 type StoredLine = Pick<Line, 'sku' | 'title' | 'quantity' | 'unitPrice'> & {
   readonly variant: VariantId
+  readonly shippingClass?: string | undefined
   readonly metadata?: Metadata | undefined
 }
 
@@ -132,6 +133,7 @@ export function toLines(
   name: string,
   lines: readonly StoredLine[],
   getPrice = (line: StoredLine) => shop.node.catalog.variant(line.variant)?.price ?? 0,
+  getClass = (line: StoredLine) => shop.node.shippingClasses.findForVariant(line.variant),
 ): Line[] {
   const { catalog, quotes } = shop.node
   return lines.map(({ variant, sku, title, quantity, metadata }, index) => ({
@@ -143,6 +145,7 @@ export function toLines(
     product: catalog.variant(variant)?.handle ?? null,
     weightGrams: quotes.weightGrams(variant),
     requiresShipping: quotes.requiresShipping({ items: [{ variant }] }),
+    shippingClass: getClass(lines[index]!) ?? null,
     fields: readFields(shop, 'line', name, metadata),
   }))
 }
@@ -161,7 +164,13 @@ export function toOrder(shop: AppContext, name: string, order: OrderRecord): Ord
     locale: order.locale ?? null,
     balance: toBookAmount(balance, conversion),
     charged: { currency, total, balance },
-    lines: toLines(shop, name, lines, ({ unitPrice }) => toBookAmount(unitPrice, conversion)),
+    lines: toLines(
+      shop,
+      name,
+      lines,
+      ({ unitPrice }) => toBookAmount(unitPrice, conversion),
+      (line) => line.shippingClass,
+    ),
     isPaid: isSale(status) && balance <= 0 && !order.holds?.length && !shop.node.orders.awaitsDownload(order),
     fields: readFields(shop, 'checkout', name, getStaffMetadata(order)),
   }

@@ -7,6 +7,7 @@ import { ordersFeature } from '#http/shop/orders/feature.ts'
 import { quotesFeature } from '#http/shop/quotes/feature.ts'
 import { stockFeature } from '#http/shop/stock/feature.ts'
 import { dashboardPages } from './admin.ts'
+import { lostRouteProblems } from './lost-routes.ts'
 import { menuPages } from './menu.ts'
 import { searchPages, ownSearchResults } from './search.ts'
 import { taxLimitProblems } from './tax-limits.ts'
@@ -17,5 +18,5 @@ export const dashboardFeature = defineFeature({
   routes: [dashboardPages, searchPages, menuPages],
   menu: [{ section: 'home', position: 10, href: '/admin', label: msg('menu|Home') }],
   assets: [appendTo('admin.css', import.meta.resolve('./admin.css'))],
-  fills: [...ownSearchResults, taxLimitProblems],
+  fills: [...ownSearchResults, taxLimitProblems, lostRouteProblems],
 })

@@ -5,6 +5,7 @@ import { addressesFeature } from '#http/shop/addresses/feature.ts'
 import { checkoutSettingsRoutes, checkoutSettingsEvents, taxImportRoute } from './admin-api.ts'
 import { countryPickerScript } from './admin/country-picker.ts'
 import { generalPages } from './admin/general.ts'
+import { shippingClassPages } from './admin/shipping-classes.ts'
 import { shippingPages } from './admin/shipping.ts'
 import { taxPages } from './admin/tax.ts'
 import { quoteProblemFields } from './schemas.ts'
@@ -21,6 +22,7 @@ export const quotesFeature = defineFeature({
     shippingClassRoutes,
     generalPages,
     shippingPages,
+    shippingClassPages,
     taxPages,
   ],
   menu: [

@@ -151,6 +151,9 @@ export function haveSameContent(a: string, b: string): boolean {
  */
 export const needsNoShipping = `instr(json, '"requiresShipping":false') > 0`
 
+/** The SQL condition that every product with a shipping class meets. A key of its metadata can meet it too. */
+export const mayHaveShippingClass = `instr(json, '"shippingClass":"') > 0`
+
 /** The SQL condition for a product that is not a gift card. */
 export const isNoGiftCard = `instr(json, '"isGiftCard":true') = 0`
 

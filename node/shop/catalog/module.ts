@@ -6,7 +6,7 @@ import { keepProductId } from '#node/shop/records/product-ids.ts'
 import { settingsModule } from '#node/shop/settings/module.ts'
 import { text } from '#util/id-schemas.ts'
 import type { Handle } from '#util/ids.ts'
-import { needsNoShipping } from './canonical.ts'
+import { mayHaveShippingClass, needsNoShipping } from './canonical.ts'
 import { CatalogService } from './catalog.ts'
 import { writeCatalog } from './commands.ts'
 import { CopyRequestTable } from './copy-requests-table.ts'
@@ -84,6 +84,10 @@ export const catalogModule = defineModule({
       );
       CREATE INDEX former_variants_by_sku ON former_variants (sku) WHERE sku IS NOT NULL;`,
       { level: 5, additive: 'CREATE TABLE last_imports (handle TEXT PRIMARY KEY, json TEXT NOT NULL)' },
+      {
+        level: 5,
+        additive: `CREATE INDEX products_with_class ON products (status) WHERE ${mayHaveShippingClass}`,
+      },
     ],
   },
   runningDigest: new URL('./digest.ts', import.meta.url),

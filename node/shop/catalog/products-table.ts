@@ -7,7 +7,13 @@ import { Emitter } from '#util/emitter.ts'
 import type { Handle, VariantId } from '#util/ids.ts'
 import { LruMap } from '#util/lru.ts'
 import { TimeSlice } from '#util/timing.ts'
-import { encodeProduct, parseProduct, isNoGiftCard, needsNoShipping } from './canonical.ts'
+import {
+  encodeProduct,
+  parseProduct,
+  isNoGiftCard,
+  mayHaveShippingClass,
+  needsNoShipping,
+} from './canonical.ts'
 import { titleKey } from './normalize.ts'
 import type { Product } from './product.ts'
 import type { Variant } from './variant.ts'
@@ -109,10 +115,10 @@ export class ProductTable extends Table {
     return this.connection.exists(sql)
   }
 
-  /** Returns up to `count` products that have a variant with a shipping class. It scans the catalog. */
+  /** Returns up to `count` products that have a variant with a shipping class. It reads only products with a class. */
   listWithShippingClass(id: string, count: number): Pick<Product, 'handle' | 'title'>[] {
-    // The text can also match a key of the metadata, so look at the variants of each match.
-    const sql = `SELECT handle, json ->> 'title' AS title FROM products WHERE instr(json, ?) > 0
+    const sql = `SELECT handle, json ->> 'title' AS title FROM products
+      WHERE status IN ('active', 'draft', 'archived') AND ${mayHaveShippingClass} AND instr(json, ?) > 0
       AND EXISTS (SELECT 1 FROM jsonb_each(products.json, '$.variants') WHERE value ->> 'shippingClass' = ?)
       LIMIT ?`
     return this.connection.all(sql, `"shippingClass":"${id}"`, id, count)

@@ -46,7 +46,11 @@ export function withCustomerTexts(
   // Skip a shipping method from an extension, which has a `code`. Its texts are personal data, and an erasure
   // would not find them here.
   const method = quote?.shippingMethod?.code === undefined ? quote?.shippingMethod : null
-  for (const text of [method?.name, method?.pickup?.instructions])
+  for (const text of [
+    method?.name,
+    method?.pickup?.instructions,
+    ...(quote?.surcharges ?? []).map(({ name }) => name),
+  ])
     if (text) texts[toKey('shipping', text)] ??= translate(text, 'shipping')
   for (const { title } of quote?.promotions ?? [])
     texts[toKey('promotion', title)] ??= translate(title, 'promotion')

@@ -30,9 +30,10 @@ export class ShippingClassService {
     return this.read().value
   }
 
-  /** Returns the name of a class, or its id if it was deleted. */
-  getName(id: string): string {
-    return this.all.classes.find((one) => one.id === id)?.name ?? id
+  /** Returns the names of the classes of an order's lines, each once. A deleted class has its id. */
+  listNames(lines: readonly { readonly shippingClass?: string | undefined }[]): string[] {
+    const ids = new Set(lines.flatMap(({ shippingClass }) => shippingClass ?? []))
+    return [...ids].map((id) => this.all.classes.find((one) => one.id === id)?.name ?? id)
   }
 
   /** Returns a variant's class, if it has one and needs shipping. */
@@ -40,7 +41,7 @@ export class ShippingClassService {
     return this.#context.shop.pricing.shippingClass(variant)
   }
 
-  /** Returns up to `count` products that have a class. It scans the catalog. */
+  /** Returns up to `count` products that have a class. */
   listProducts(id: string, count: number): Pick<Product, 'handle' | 'title'>[] {
     return this.#context.shop.products.listWithShippingClass(id, count)
   }

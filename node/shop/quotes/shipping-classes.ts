@@ -16,14 +16,14 @@ export const shippingClassesMax = 20
 /** Longest name of a shipping class, in characters. */
 export const shippingClassNameLengthMax = 60
 /** The most routes of a class. */
-export const routesMax = shippingRatesMax
+export const routesMax = 50
 
 const methodSchema = text().min(1).max(shippingMethodLengthMax)
 
 export const routeSchema = z.object({
   /** The name of a shipping method. The route covers all its tiers. */
   method: methodSchema,
-  /** `*` stands for the countries that no rate of the method lists. */
+  /** `*` stands for the countries that no rate of the method lists, or for an extension's method, no rate. */
   countries: z.array(countryOrOthersSchema).min(1, 'must have at least one country').max(300),
   surcharge: priceAmountSchema,
 })
@@ -59,12 +59,6 @@ export function sumSurcharges(surcharges: readonly Surcharge[] = []): number {
   return sumBy(surcharges, ({ amount }) => amount)
 }
 
-/** Returns the class that has this id or this name in any case, as a file may spell it. */
-export function findShippingClass({ classes }: ShippingClasses, typed: string): ShippingClass | undefined {
-  const wanted = typed.trim().toLowerCase()
-  return classes.find(({ id }) => id === wanted) ?? classes.find(({ name }) => name.toLowerCase() === wanted)
-}
-
 /** Returns the route by which a class travels to a country with a method, if it has one. */
 export function findRoute(
   { routes }: Pick<ShippingClass, 'routes'>,
@@ -74,8 +68,12 @@ export function findRoute(
 ): Route | undefined {
   const findTo = (place: string) =>
     routes.find((route) => route.method === method && route.countries.includes(place))
-  const isListed = (): boolean =>
-    rates.some(({ name, countries }) => name === method && countries.includes(country))
+  const isListed = (): boolean => {
+    const tiers = rates.filter(({ name }) => name === method)
+    return (tiers.length > 0 ? tiers : rates.filter(isDelivery)).some(({ countries }) =>
+      countries.includes(country),
+    )
+  }
   return findTo(country) ?? (findTo(otherCountries) && !isListed() ? findTo(otherCountries) : undefined)
 }
 

@@ -3,6 +3,7 @@
 import { expect, test } from 'vitest'
 import { getLedger } from '#node/shop/orders/ledger/ledger.ts'
 import { putCode } from '#test/fixtures/checkout.ts'
+import { AdminClient } from '#test/http/admin-client.ts'
 import { eur, put } from '#test/http/shop/currency/german-shop.ts'
 import {
   berlin,
@@ -31,6 +32,7 @@ async function openShop() {
     await act('POST', `${path}/payments`, { reference: id, amount: placed['total'] })
     const read = async () => (await shop.app.node.orders.get(id)).order
     return {
+      id,
       path,
       read,
       /** Returns what the customer owes after the edit, which is negative if the shop does. */
@@ -120,4 +122,14 @@ test('staff are warned of a missing route, and not refused', async () => {
   const usual = await act('POST', '/orders?dryRun=true', atHome)
   expect(usual).toMatchObject(costs(14_900))
   expect(usual).not.toHaveProperty('unroutedVariants')
+})
+
+test('the form of an edit warns of an item that has no route with the order’s method', async () => {
+  const { app, buy } = await openShop()
+  const { id, edit } = await buy(['jacket'], { shippingMethod: 'Express' })
+  const clerk = await AdminClient.at(app)
+  const readForm = async () => (await clerk.get(`/admin/orders/${id}/edit`)).text
+  expect(await readForm()).not.toContain('does not allow this method')
+  expect(await edit(['jacket', 'gas'])).toBe(800)
+  expect(await readForm()).toContain('does not allow this method to this country: gas.')
 })

@@ -19,18 +19,34 @@ import { getBaseUrl } from '#http/shop/catalog/storefront/sitemap.ts'
 import { splitLines } from '#node/shop/catalog/attributes.ts'
 import { audienceSchema, audienceSetting, wordsMax } from './audience.ts'
 import { feedPath } from './feed.ts'
+import { listFeedCurrencies, showsTaxedPrices } from './net-prices.ts'
 import { listRefused } from './problems.ts'
 
 /** Renders the reasons for which Google would reject the whole feed. */
-function warningsHtml({ publicUrl, node }: AppContext): Html {
+function warningsHtml(shop: AppContext): Html {
+  const { publicUrl, node } = shop
   const { country, pricesIncludeTax, taxRates } = node.quotes.checkoutSettings
   const expectsTax = !expectsNetPrices(country)
-  const isTaxWrong = pricesIncludeTax && !expectsTax && taxRates.some(({ rate }) => rate !== '0')
+  const isTaxWrong =
+    (pricesIncludeTax && !expectsTax && taxRates.some(({ rate }) => rate !== '0')) ||
+    showsTaxedPrices(shop, node.currency.get().code)
+  const offered = listFeedCurrencies(shop)
+  const withheld = node.currency
+    .listOffered()
+    .filter((code) => !offered.includes(code))
+    .map((currency) =>
+      warningNotice(
+        t(
+          'There is no feed in {currency}. Google requires prices without tax in the US and Canada, and your pages show prices with tax.',
+          { currency },
+        ),
+      ),
+    )
   const taxWarning = t('Your prices include tax. In the US and Canada, Google requires prices without it.')
   const urlWarning = t(
     'Google needs your shop’s public address. Start the servers with --public-url, so that the feed and its links have it.',
   )
-  return html`${publicUrl === null && warningNotice(urlWarning)}${isTaxWrong && warningNotice(taxWarning)}`
+  return html`${publicUrl === null && warningNotice(urlWarning)}${isTaxWrong && warningNotice(taxWarning)}${withheld}`
 }
 
 const querySchema = z.object({ after: z.string().max(255).default('') })
@@ -63,10 +79,19 @@ async function feedView(visit: AdminVisit): Promise<View> {
   const intro = t(
     'The feed lists every variant of your active products, with its current price and availability.',
   )
+  const labels = shop.node.shippingClasses.all.classes.map(({ id }) => id).join(', ')
   const steps = [
     tLink('In <a>Merchant Center</a>, add products from a file.', 'https://merchants.google.com/'),
     t('Enter this URL, and have Google fetch it daily.'),
     t('Enter your shipping rates and return policy there. They are not in the feed.'),
+    ...(labels === ''
+      ? []
+      : [
+          t(
+            'Give these shipping labels their own rates there, with their surcharges and countries: {labels}',
+            { labels },
+          ),
+        ]),
   ]
   const needs = [
     t('A photo of at least 500 × 500 pixels. Souk can’t measure a photo at another host.'),
@@ -81,7 +106,7 @@ async function feedView(visit: AdminVisit): Promise<View> {
     ),
     t('The total quantity of goods that are sold by weight, volume, length or area.'),
   ]
-  const codes = shop.node.currency.listOffered()
+  const codes = listFeedCurrencies(shop)
   const urls = listLanguages(shop).flatMap(({ i18n, inOwnLanguage }) =>
     codes.map((code) => {
       const url = nameCurrency(withCurrency(shop, code), getBaseUrl(shop, context) + i18n.toPath(feedPath))

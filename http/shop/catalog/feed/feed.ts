@@ -6,8 +6,10 @@ import { inQueryCurrency } from '#http/core/currencies.ts'
 import { readHeader } from '#http/core/routes/input.ts'
 import { publicFile } from '#http/core/routes/page.ts'
 import { acceptsEncoding } from '#http/core/server/compression.ts'
+import { notFound } from '#util/errors.ts'
 import { joinGzip, toChunk, type Chunk } from './gzip.ts'
 import { escapeXml } from './items.ts'
+import { listFeedCurrencies } from './net-prices.ts'
 import { FeedSegments } from './segments.ts'
 
 /** The path of the product feed. */
@@ -53,6 +55,8 @@ async function* readPlainFeed(shop: AppContext): AsyncGenerator<Uint8Array> {
 
 function respond(base: AppContext, context: Context): Response {
   const shop = inQueryCurrency(base, context)
+  if (shop.currencyCode !== undefined && !listFeedCurrencies(shop).includes(shop.currencyCode))
+    throw notFound('this currency has no feed, because its prices include tax')
   const isCompressed = acceptsEncoding(readHeader(context, 'accept-encoding') ?? '', 'gzip')
   const parts = isCompressed ? joinGzip(readFeed(shop)) : readPlainFeed(shop)
   const body = context.req.method === 'HEAD' ? null : ReadableStream.from(parts)

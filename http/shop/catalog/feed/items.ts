@@ -23,7 +23,7 @@ import { omitNamed, type Attribute } from '#node/shop/catalog/attributes.ts'
 import { translateVariantTitle } from '#node/shop/catalog/line-title.ts'
 import { fullTitle, type Product } from '#node/shop/catalog/product.ts'
 import { convertMeasure, type Measure, type Unit } from '#node/shop/catalog/unit-price.ts'
-import { findFormerPrice, type Variant } from '#node/shop/catalog/variant.ts'
+import { findFormerPrice, getShippingClass, type Variant } from '#node/shop/catalog/variant.ts'
 import type { OutOfStock } from '#node/shop/stock/stock.ts'
 import type { Money } from '#util/money.ts'
 import { toProductContext, toValueContext } from '#util/text-contexts.ts'
@@ -113,6 +113,7 @@ function renderOffer(shop: SharedContext, variant: Variant): string {
     renderUnitPricing(variant),
     barcode ? attribute('gtin', toGtin(barcode)) : attribute('identifier_exists', 'no'),
     attribute('shipping_weight', requiresShipping && weightGrams ? `${weightGrams} g` : ''),
+    attribute('shipping_label', getShippingClass(variant)),
   ].join('')
 }
 

@@ -4,8 +4,10 @@ import { setImmediate } from 'node:timers/promises'
 import type { AppContext } from '#http/core/context.ts'
 import { msg } from '#http/core/ui/i18n/admin.ts'
 import { findImageUrl } from '#http/core/ui/image.ts'
+import { findPreorderDate } from '#http/shop/catalog/backorders.ts'
 import { isLetterSize } from '#http/shop/catalog/properties.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
+import { dayMs } from '#util/durations.ts'
 import { parseImageUrl } from '#util/image.ts'
 import { prepareProduct } from './items.ts'
 
@@ -13,6 +15,8 @@ import { prepareProduct } from './items.ts'
  * Google's minimum for the width and the height of a photo (support.google.com/merchants/answer/16989427).
  */
 const photoPixelsMin = 500
+/** How far ahead Google accepts an `availability_date` (support.google.com/merchants/answer/6324470). */
+const releaseAheadMsMax = 365 * dayMs
 /** One page ends after this many refused products, or after it has checked this many variants. */
 const pageMax = { products: 50, variants: 20_000 }
 /** The check yields to the event loop after this many variants. */
@@ -51,6 +55,8 @@ function listReasons(shop: AppContext, stored: Product): string[] {
       listProperties(variant).some(([property]) => property === 'color')
     return [
       checkPhoto(isShown(photo) ? photo : firstPhoto),
+      Date.parse(findPreorderDate(shop, variant) ?? '') > shop.now() + releaseAheadMsMax &&
+        msg('Its release date is more than a year ahead.'),
       price.amount === 0 && msg('Its price is 0.'),
       isClothing && !gender && msg('If it is clothing, it needs a gender that Souk knows.'),
       isClothing &&

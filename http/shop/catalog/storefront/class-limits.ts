@@ -23,8 +23,7 @@ function findReach(shop: SharedContext, variant: Variant): { reached: string[]; 
   const reached = new Set(
     routes.flatMap(({ method, countries }) => {
       const tiers = rates.filter(({ name }) => name === method)
-      if (tiers.length === 0 && isExtended)
-        return countries.includes(otherCountries) ? [...served] : countries
+      if (tiers.length === 0 && isExtended) return countries
       const listed = new Set(tiers.flatMap((tier) => tier.countries))
       return countries.filter((one) => listed.has(one) || (listed.has(otherCountries) && !served.has(one)))
     }),

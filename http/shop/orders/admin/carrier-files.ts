@@ -59,6 +59,7 @@ import {
   statusBadge,
   updatedNotice,
 } from './components.ts'
+import { customsNotice } from './customs-notice.ts'
 import { selectionLimits, selectionPage } from './selection.ts'
 import { carrierField, carrierList } from './ship.ts'
 
@@ -100,7 +101,11 @@ function houseNumberNotice(shop: AppContext, orders: readonly OrderRecord[]): Ht
 }
 
 async function carrierView(shop: AppContext, message: Content = '', carrier = ''): Promise<View> {
-  const toShip = (await bestEffort(readOrdersToShip(shop)))?.items ?? []
+  const { items: toShip = [], next = null } = (await bestEffort(readOrdersToShip(shop))) ?? {}
+  const unchecked =
+    next === null
+      ? ''
+      : paragraph(t('Only the oldest orders were checked. For the others, see the file’s column Warning.'))
   const hasLeftLabel = t(
     'These parcels have left. Also record those of orders that are unpaid, on hold or canceled.',
   )
@@ -114,7 +119,12 @@ async function carrierView(shop: AppContext, message: Content = '', carrier = ''
     message,
     section(
       t('1. Send addresses to your carrier'),
-      [houseNumberNotice(shop, toShip), downloadForm(shop, toShip, 'get')],
+      [
+        houseNumberNotice(shop, toShip),
+        customsNotice(shop, toShip),
+        unchecked,
+        downloadForm(shop, toShip, 'get'),
+      ],
       t(
         'The file has one row for each order to ship, with its address, its weight and the amount to collect. The order number is the reference.',
       ),
@@ -246,6 +256,7 @@ export const carrierPages = [
       ),
       paragraph(contents),
       houseNumberNotice(shop, orders),
+      customsNotice(shop, orders),
       orders.length === 0 ? '' : downloadForm(shop, orders, 'post', hidden(toChecked(ids, 'pick.'))),
       paragraph(textLink(carrierPath, t('Import tracking numbers'))),
     )

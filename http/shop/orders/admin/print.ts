@@ -61,8 +61,11 @@ function packingTable(shop: AppContext, { order, shipment }: Slip): Html {
     line.quantity,
     '☐',
   ])
+  const names = shop.node.shippingClasses.listNames(originals)
+  const classes = names.map((one) => i18n.translate(one, 'shipping')).join(', ')
   const heads = (['sheet.item', 'sheet.quantity', 'sheet.packed'] as const).map((name) => i18n.t(name))
   return html`${method !== undefined && html`<p>${i18n.t('sheet.shipping', { method })} ${original(method, name!)}</p>`}
+  ${classes !== '' && html`<p>${strongText(i18n.t('sheet.shippingClasses', { classes }))} ${original(classes, names.join(', '))}</p>`}
   ${table('list lines', heads, rows)}`
 }
 

@@ -64,6 +64,7 @@ import type { CardShare } from '#node/shop/orders/parts.ts'
 import { isFullyShipped, isPartiallyShipped } from '#node/shop/orders/shipments/fulfillment.ts'
 import { hasShipment } from '#node/shop/orders/shipments/shipments.ts'
 import { isPaidAtGateway } from '#node/shop/payments/payment.ts'
+import { listCurrentSurcharges } from '#node/shop/quotes/quote.ts'
 import { sumTax } from '#node/shop/quotes/totals.ts'
 import { cardSharesHtml, describeStoreCredit } from './card-refunds.ts'
 import {
@@ -179,9 +180,12 @@ function choicesHtml(shop: AppContext, order: OrderRecord, state: FormState): Ht
     unitsInput(state, `quantity-${line}`, title, quantities[line]!),
     values[line] === 0 ? '' : reductionInput(state, `reduction-${line}`, t('Amount off {title}', { title })),
   ])
+  const surcharges = listCurrentSurcharges(getCurrent(order).quote).map(({ name, amount }) =>
+    t('includes {amount} for {name}', { amount: money(amount), name }),
+  )
   if (sum(shares) > 0)
     rows.push([
-      withDetail(t('Shipping'), money(sum(shares))),
+      withDetail(t('Shipping'), [money(sum(shares)), ...surcharges].join(' · ')),
       typedBox(state.typed, 'shipping', t('All shipping')),
       reductionInput(state, 'shippingAmount', t('Amount off shipping')),
     ])

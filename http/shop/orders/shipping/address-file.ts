@@ -10,7 +10,13 @@ import type { OrderPage } from '#node/shop/orders/requests.ts'
 import { getAmountToCollect } from '#node/shop/orders/shipments/cash-on-delivery.ts'
 import { isFullyShipped, listUnshippedLines, needsDelivery } from '#node/shop/orders/shipments/fulfillment.ts'
 import { conflict } from '#util/errors.ts'
-import { customsColumns, listCustomsItems, needsCustoms, type CustomsItem } from './customs.ts'
+import {
+  customsColumns,
+  findInvoiceNumber,
+  listCustomsItems,
+  needsCustoms,
+  type CustomsItem,
+} from './customs.ts'
 import { splitStreet } from './house-number.ts'
 import { isReadyToShip, readOrdersToShip, awaitsRelease } from './ready.ts'
 
@@ -54,12 +60,18 @@ function toRow({ node }: AppContext, order: OrderRecord) {
     lines,
     grams,
     toCollect,
+    classes: node.shippingClasses.listNames(lines),
     method: order.quote?.shippingMethod,
     parts: splitStreet([line, ...more], contact.country),
   }
 }
 
-const columns: Columns<ReturnType<typeof toRow> & { readonly item?: CustomsItem | undefined }> = {
+type Row = ReturnType<typeof toRow> & {
+  readonly item?: CustomsItem | undefined
+  readonly invoice?: string | undefined
+}
+
+const columns: Columns<Row> = {
   Reference: ({ order }) => order.number,
   Name: ({ contact }) => toPrinted(contact.name),
   Company: ({ contact }) => (contact.billingAddress === undefined ? toPrinted(contact.company) : null),
@@ -95,6 +107,11 @@ const columns: Columns<ReturnType<typeof toRow> & { readonly item?: CustomsItem 
   'Pickup point ID': ({ method }) => (method?.isPickupPoint ? toPrinted(method.code) : null),
 }
 
+/** Only a shop with shipping classes gets this column. It is the last, because programs may count columns. */
+const classColumns: Columns<Row> = {
+  'Shipping classes': ({ classes }) => classes.join(', '),
+}
+
 /**
  * Streams a CSV file with a row for each order that needs a shipping label, and marks those orders as being
  * packed. It covers the `selected` orders or, by default, all orders to ship. With `customs`, a parcel that
@@ -106,10 +123,13 @@ export async function exportAddresses(
   { decimalMark, customs }: { readonly decimalMark: DecimalMark; readonly customs?: boolean | undefined },
   selected?: OrderRecord[],
 ): Promise<Response> {
+  const invoices = new Map<string, string | undefined>()
   const pack = async ({ items, next }: Pick<OrderPage, 'items' | 'next'>) => {
     const ready = items.filter(
       (order) => needsLabel(shop, order) && (selected !== undefined || !awaitsRelease(shop, order)),
     )
+    for (const order of ready)
+      if (customs && needsCustoms(shop, order)) invoices.set(order.id, await findInvoiceNumber(shop, order))
     return { items: await shop.node.orders.pack(ready), next }
   }
   const first = await pack(
@@ -117,13 +137,14 @@ export async function exportAddresses(
   )
   if (first.items.length < (selected?.length ?? 0))
     throw conflict('an order has changed meanwhile; select the orders again')
-  const shown = { ...columns, ...(customs && customsColumns) }
+  const hasClasses = shop.node.shippingClasses.all.classes.length > 0
+  const shown: Columns<Row> = { ...columns, ...(customs && customsColumns), ...(hasClasses && classColumns) }
   const format = (order: OrderRecord): string => {
     const row = toRow(shop, order)
     const items = customs && needsCustoms(shop, order) ? listCustomsItems(shop, order) : [undefined]
     return formatRows(
       shown,
-      items.map((item) => ({ ...row, item })),
+      items.map((item) => ({ ...row, item, invoice: invoices.get(order.id) })),
       decimalMark,
     )
   }

@@ -1,5 +1,6 @@
 /** The items that a carrier's file declares to customs. */
 
+import { sumBy } from 'es-toolkit/math'
 import type { AppContext } from '#http/core/context.ts'
 import type { Columns } from '#http/core/csv/report.ts'
 import { formatPrice } from '#http/core/ui/i18n/price.ts'
@@ -63,19 +64,58 @@ export function listCustomsItems(shop: AppContext, order: OrderRecord) {
       shop.node.catalog.lines.getForLine(line.variant)?.variants[0] ?? {}
     const { digits } = order.conversion ?? shop.node.catalog.currency()
     const sku = getCurrentSku(shop, line)
-    return { title: line.title, sku, quantity, value, digits, customsCode, originCountry, weightGrams }
+    return {
+      variant: line.variant,
+      title: line.title,
+      sku,
+      quantity,
+      value,
+      digits,
+      customsCode,
+      originCountry,
+      weightGrams,
+    }
   })
 }
 
 /** An item of a parcel, as it is declared to customs. */
 export type CustomsItem = ReturnType<typeof listCustomsItems>[number]
 
+/** Returns the names of the data that customs need of an item, and that it lacks. */
+export function listMissing(item: CustomsItem) {
+  return (['customsCode', 'originCountry', 'weightGrams', 'value'] as const).filter((name) => !item[name])
+}
+
+/** Returns what the customer pays for an order's shipping, with surcharges and tax, and less what was credited. */
+function formatPostage(order: OrderRecord, digits: number) {
+  const { quote } = getCurrent(order)
+  const tax = quote.pricesIncludeTax ? 0 : allocateTaxes(quote).shipping
+  return { value: formatPrice(sumBy(quote.shipping, ({ amount }) => amount) + tax, digits) }
+}
+
+/**
+ * Returns the number of the invoice that counts for an order, if it has one.
+ * @throws `no-primary`
+ */
+export async function findInvoiceNumber(
+  { node }: AppContext,
+  order: OrderRecord,
+): Promise<string | undefined> {
+  const limit = (order.voidedDocuments ?? 0) + 1
+  const { items } = await node.invoices.list({ order: order.id, oldest: true, limit })
+  return items[limit - 1]?.number
+}
+
 function formatValue(item: CustomsItem | undefined, units = 1) {
   return item?.value ? { value: formatPrice(Math.round(item.value / units), item.digits) } : null
 }
 
 /** The columns of an item. They are empty for a parcel that needs no customs data. */
-export const customsColumns: Columns<{ readonly item?: CustomsItem | undefined }> = {
+export const customsColumns: Columns<{
+  readonly order: OrderRecord
+  readonly item?: CustomsItem | undefined
+  readonly invoice?: string | undefined
+}> = {
   'Item description': ({ item }) => item?.title,
   'Item SKU': ({ item }) => item?.sku,
   'Item quantity': ({ item }) => item && { value: String(item.quantity) },
@@ -86,4 +126,6 @@ export const customsColumns: Columns<{ readonly item?: CustomsItem | undefined }
   // Write the code without the mark that protects a leading zero, because the carrier would declare the mark.
   'Customs code': ({ item }) => ({ code: item?.customsCode ?? '' }),
   'Country of origin': ({ item }) => item?.originCountry,
+  'Shipping paid': ({ order, item }) => item && formatPostage(order, item.digits),
+  'Invoice number': ({ invoice }) => (invoice === undefined ? null : { code: invoice }),
 }

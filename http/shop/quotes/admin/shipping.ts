@@ -36,6 +36,7 @@ import { countriesInput, countryPickerScript, readCountries } from './country-pi
 import { countryReminder, fingerprint, storeRate } from './editing.ts'
 import { formatPlace, placeListInput } from './place-list.ts'
 import { describeCountries, findOnlyCountry, formatPhrases } from './places.ts'
+import { classesHtml, classesNotice } from './shipping-classes.ts'
 import { findShippingWarnings, formatWeight } from './warnings.ts'
 
 const path = '/admin/shipping'
@@ -156,7 +157,7 @@ function listView({ shop }: AdminVisit, message: Content): View {
   const body = html`${settingsHead(shop, path)} ${message} ${countryReminder(settings)}
     ${findShippingWarnings(shop, settings).map(warningNotice)} ${zones.size > 0 && taxGapsNotice(shop)}
     <header class="page-head">${introText(intro)} ${addLink(`${path}/new`, t('shipping|Add rate'))}</header>
-    ${[...zones.values()].map((rates) => zoneHtml(shop, rates, settings.country))}
+    ${[...zones.values()].map((rates) => zoneHtml(shop, rates, settings.country))} ${classesHtml(shop)}
     ${orderHtml(settings.shippingRates)}`
   return settingsView(t('Shipping rates'), body)
 }
@@ -260,7 +261,7 @@ const shippingFormPages = editPages({
       shop.node.quotes.checkoutSettings.shippingRates.length === 1
         ? msg('This is your last rate. Without one, shipping is free and goes to every country.')
         : msg('Existing orders keep their shipping price.'),
-    intro: countryReminder(shop.node.quotes.checkoutSettings),
+    intro: [countryReminder(shop.node.quotes.checkoutSettings), classesNotice(shop, stored?.value)],
     fields: [
       section(t('Method and price'), [fields.name, pair(fields.price, fields.freeFrom), fields.pickup]),
       section(t('Countries'), fields.countries),
@@ -286,7 +287,9 @@ const shippingFormPages = editPages({
 
 /** The admin pages that list, add, edit and delete shipping rates. */
 export const shippingPages = [
-  adminPage('settings:read').get(path, (visit) => listView(visit, doneNotice(visit, msg('shipping|Rate')))),
+  adminPage('settings:read').get(path, (visit) =>
+    listView(visit, doneNotice(visit, msg('shipping|Rate'), { classes: msg('Shipping classes updated.') })),
+  ),
   adminPage('settings:write').post(`${path}/order`, async ({ shop, context }) => {
     const { name = '', before = '' } = await readForm(context)
     await shop.node.quotes.update((settings) => ({

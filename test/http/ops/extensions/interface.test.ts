@@ -35,7 +35,7 @@ const frozen = {
   Slots: 'product productAction head menu footer sitemap cart order adminOrder dashboard card productData',
   Product: 'handle title path vendor category tags attributes image variants',
   Order: 'id number status createdAt total locale balance charged lines isPaid fields',
-  Line: 'sku title quantity unitPrice variant product weightGrams requiresShipping fields',
+  Line: 'sku title quantity unitPrice variant product weightGrams requiresShipping shippingClass fields',
   Shopper: 'id email name isVerified',
   Mail: 'key to subject text links order',
   QuoteRequest: 'lines subtotal currency chargedCurrency address fields client shopper signal',

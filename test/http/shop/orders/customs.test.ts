@@ -5,6 +5,7 @@ import { parse } from 'csv-parse/sync'
 import { expect, test } from 'vitest'
 import { configure, putCode, shippingRate, taxRate } from '#test/fixtures/checkout.ts'
 import { francs } from '#test/fixtures/currencies.ts'
+import { exportingSettings } from '#test/fixtures/invoices.ts'
 import { asAdmin, fetchFrom, guest } from '#test/fixtures/shop.ts'
 import { AdminClient } from '#test/http/admin-client.ts'
 import { mailingShop } from '#test/http/shop/mail/mailbox.ts'
@@ -151,5 +152,37 @@ test.for([
   await setShirt({ price: { amount: 9_900, currency: 'USD' } })
   expect(await read()).toMatchObject(
     Array.from({ length: 4 }, () => ({ 'Item total value': value, Warning: '' })),
+  )
+})
+
+test('each row has the postage with its tax, and the invoice’s number once there is one', async () => {
+  const { app, call, place, read } = await start(taxRate('CH', '8', { shipping: 'goods' }))
+  await app.node.quotes.update((settings) => ({
+    ...settings,
+    pricesIncludeTax: false,
+    seller: exportingSettings.seller,
+  }))
+  const id = await place(zurich, { 'SHIRT-S': 1, LAMP: 1 })
+  const readColumns = async () => (await read()).map((row) => [row['Shipping paid'], row['Invoice number']])
+  expect(await readColumns()).toEqual([
+    ['5.40', ''],
+    ['5.40', ''],
+  ])
+  expect((await call(`orders/${id}/invoice`, { method: 'POST' })).status).toBeLessThan(300)
+  const [invoice] = (await call('invoices')).json['items']!
+  expect((await read())[0]).toMatchObject({ 'Invoice number': invoice!['number'] })
+})
+
+test('the page of the download names what an item lacks, until it is complete', async () => {
+  const { app, setShirt, place } = await start()
+  const clerk = await AdminClient.at(app)
+  const readNotice = async () =>
+    /lack data[^]*?<\/div>/.exec((await clerk.get('/admin/orders/carrier')).text)?.[0]
+  await place({ country: 'DE', postalCode: '10115' }, { LAMP: 1 })
+  await place(zurich, { 'SHIRT-S': 1 })
+  expect(await readNotice()).toBeUndefined()
+  await setShirt({ originCountry: null, weightGrams: 0 })
+  expect(await readNotice()).toMatch(
+    /href="\/admin\/products\/shirt".*S-000002\): Country of origin, Weight</,
   )
 })

@@ -60,7 +60,7 @@ export function sumSurcharges(surcharges: readonly Surcharge[] = []): number {
 }
 
 /** Returns the route by which a class travels to a country with a method, if it has one. */
-export function findRoute(
+function findRoute(
   { routes }: Pick<ShippingClass, 'routes'>,
   rates: readonly ShippingRate[],
   method: string,

@@ -11,7 +11,7 @@ import { slowPollIntervalMs, waitUntil, waitWithProgress } from './wait.ts'
 
 const logHint = 'See: sudo journalctl -u souk'
 /** `TimeoutStopSec` of the service. */
-const stopTimeoutMs = 30_000
+const stopTimeoutMs = 35_000
 
 const ignore = (): null => null
 

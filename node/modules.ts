@@ -4,6 +4,7 @@ import type { StoresOf } from '#node/core/state/databases.ts'
 import { agreementModule } from '#node/ops/agreement/module.ts'
 import { alertsModule } from '#node/ops/alerts/module.ts'
 import { backupModule } from '#node/ops/backup/module.ts'
+import { balancerModule } from '#node/ops/balancer/module.ts'
 import { certificatesModule } from '#node/ops/certificates/module.ts'
 import { extensionsModule } from '#node/ops/extensions/module.ts'
 import { joinTokensModule } from '#node/ops/join-tokens/module.ts'
@@ -39,6 +40,7 @@ export const essentialModules = [
   recordsModule,
   settingsModule,
   currencyModule,
+  balancerModule,
   certificatesModule,
   joinTokensModule,
   eventsModule,

@@ -69,6 +69,7 @@ const kinds = {
   replicating: { severity: 'info', page: 'replication-behind' },
   certificate: warning('no-certificate'),
   alias: allowingRestart(warning('no-certificate')),
+  delegation: allowingRestart(warning('delegation')),
   'disk-low': allowingRestart(warning('full-disk')),
   'payments-failing': allowingRestart(warning('payments-failing')),
   'stock-reserved': { ...allowingRestart(warning('stock-reserved')), isMerchantTask: true },

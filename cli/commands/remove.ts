@@ -4,6 +4,28 @@ import { CliError } from '#cli/errors.ts'
 import { waitForHandOff, removeMember, retryWhileReplicating } from '#cli/members.ts'
 import { Progress } from '#cli/terminal.ts'
 import { startTimeoutMs, waitUntil } from '#cli/wait.ts'
+import type { DnsStatus } from '#node/ops/balancer/balancer.ts'
+import { describeFormerHost } from '#node/ops/balancer/describe.ts'
+import type { ClusterView } from '#node/ops/monitoring/status.ts'
+
+/**
+ * Says whether the removed host's addresses may be given up. `before` and `after` are from before and after the
+ * removal.
+ */
+function adviseOnAddresses(node: string, before: DnsStatus, after: ClusterView | null): string[] {
+  const former = after?.dns?.formerHosts.filter((host) => host.node === node) ?? []
+  if (former.length > 0) return former.map(describeFormerHost)
+  // A name server without a known owner may be the removed host, if that died before this node saw it.
+  const isKnown =
+    after?.dns &&
+    after.members.every((member) => member.node !== node) &&
+    before.hosts.every((host) => host.node !== null)
+  return [
+    isKnown
+      ? 'No DNS record of the shop has its address, so the host is safe to give up.'
+      : 'Keep its address until `souk status` on another host no longer names that address.',
+  ]
+}
 
 /**
  * `souk remove`: removes a member permanently, and waits until it has passed its carts and orders to other
@@ -28,7 +50,8 @@ export const command = defineCommand({
   },
   async run({ flags, operands: [node = ''] }) {
     const client = ClusterClient.fromFlags(flags)
-    const member = (await client.fetchStatus()).members.find((known) => known.node === node)
+    const status = await client.fetchStatus()
+    const member = status.members.find((known) => known.node === node)
     if (member === undefined) throw new CliError(`there is no member named ${node}`)
     // Checks whether the node to be removed is reachable from here, which a firewall or a loopback URL may
     // prevent. Only that node can confirm that it has handed its carts to other members.
@@ -42,11 +65,14 @@ export const command = defineCommand({
     const isDone = !responds || (await waitForHandOff(member.url, flags.wait))
     if (!isDone)
       throw new CliError(`${node} left the cluster, but still has carts to hand off; keep it running`)
-    if (!member.alive && !responds) return { json: { removed: node }, text: `${node} left the cluster.` }
     const next = responds
       ? 'Stop it now.'
       : `It is unreachable from here at ${member.url}, so its cart hand-off can't be verified. ` +
         'Wait a minute, then stop it.'
-    return { json: { removed: node }, text: `${node} left the cluster. ${next}` }
+    const lines = [
+      `${node} left the cluster.${member.alive || responds ? ` ${next}` : ''}`,
+      ...(status.dns ? adviseOnAddresses(node, status.dns, await client.tryFetchStatus()) : []),
+    ]
+    return { json: { removed: node }, text: lines.join('\n') }
   },
 })

@@ -2,6 +2,7 @@
 
 import { fetchClusterStatus } from '#cli/client.ts'
 import { CliError, ConfirmationRequiredError, RestartRefusedError } from '#cli/errors.ts'
+import type { ClusterView } from '#node/ops/monitoring/status.ts'
 import { readBackupKey } from '#server/backup/backup-key.ts'
 import { readRecoveryCode } from '#server/backup/recovery-file.ts'
 import { UsageError, type Variables } from '#server/flags/command-line.ts'
@@ -11,7 +12,8 @@ import { Keyring } from '#server/secrets/keyring.ts'
 import { getErrorMessage, isSoukError } from '#util/errors.ts'
 import type { HostCall } from './flags.ts'
 import type { Changes, Host } from './host.ts'
-import { Preflight, findDomain, withPortOf } from './preflight.ts'
+import { findDomain } from './names.ts'
+import { Preflight, withPortOf } from './preflight.ts'
 import {
   activate,
   fetchStatusAfterStart,
@@ -115,10 +117,11 @@ async function keepRecoveryFile(host: Host): Promise<void> {
 }
 
 /**
- * Validates the changes, and runs the preflight checks that concern them. `isCopy` says whether the shop is a
- * restored test copy, and is null if the node did not respond.
+ * Validates the changes, and runs the preflight checks that concern them. `view` is null if the node did not
+ * respond.
  */
-async function check(host: Host, changes: Changes, options: ChangeOptions, isCopy: boolean | null) {
+async function check(host: Host, changes: Changes, options: ChangeOptions, view: ClusterView | null) {
+  const isCopy = view?.isCopy ?? null
   const { machine } = host
   const current = host.read(Object.keys(changes))
   const isChanged = (pattern: RegExp): boolean =>
@@ -134,6 +137,16 @@ async function check(host: Host, changes: Changes, options: ChangeOptions, isCop
       'the existing backups can be read only with the current key. Keep the current recovery file, ' +
         'give the new key a new --backup-to, and add --yes',
     )
+  if (
+    isChanged(/^SOUK_DNS_ZONE$/) &&
+    changes['SOUK_DNS_ZONE'] &&
+    view !== null &&
+    view.upgrade.state !== 'none'
+  )
+    throw new CliError(
+      '--dns-zone needs a finalized upgrade, because a host that goes back to the previous release would ' +
+        'stop answering. First run `sudo souk upgrade finalize`',
+    )
   await using preflight = new Preflight(machine, preview.settings, options.skipChecks)
   await preflight.holdPorts()
   if (changes['SOUK_SECRET_FILE'] && dropsAllKeys(host, changes['SOUK_SECRET_FILE']))
@@ -144,7 +157,10 @@ async function check(host: Host, changes: Changes, options: ChangeOptions, isCop
     )
   // Check an external service only if its settings change, so that an outage of an unrelated service can't
   // block the command.
-  if (isChanged(/^SOUK_PUBLIC_URL$/)) await preflight.checkDomain()
+  if (isChanged(/^SOUK_DNS_ZONE$/) && current['SOUK_DNS_ZONE'])
+    await preflight.checkFormerZone(current['SOUK_DNS_ZONE'])
+  if (isChanged(/^SOUK_(PUBLIC_URL|DNS_ZONE)$/))
+    await preflight.checkDomain(view?.members.map(({ p2p }) => splitHostPort(p2p).host))
   if (isChanged(/^SOUK_ADMIN_URL$/)) await preflight.checkAdminName()
   if (isChanged(/^SOUK_(PUBLIC_URL|ACME_URL|TLS_)/)) await preflight.checkAcme(preview.flags)
   if (isChanged(/^SOUK_(BACKUP_TO|BACKUP_KEY|S3_)/))
@@ -178,7 +194,7 @@ export async function changeHost(host: Host, given: Changes, options: ChangeOpti
   }
   const running = machine.readRunningSettings() ?? settings
   const view = await fetchStatusAfterStart(host)
-  await check(host, changes, options, view?.isCopy ?? null)
+  await check(host, changes, options, view)
   const undo = host.read(Object.keys(changes))
   const restore = host.snapshot()
   // Require the node to take orders after the change only if it took orders before. A node that is waiting

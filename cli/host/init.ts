@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { globSync, rmSync } from 'node:fs'
 import { isIPv4 } from 'node:net'
 import { join, resolve } from 'node:path'
+import ipaddr from 'ipaddr.js'
 import { ClusterClient } from '#cli/client.ts'
 import type { CommandResult } from '#cli/command.ts'
 import { CliError } from '#cli/errors.ts'
@@ -15,10 +16,12 @@ import { canConnect } from '#server/hosts/enrollment.ts'
 import { isShared } from '#server/hosts/host-settings.ts'
 import { createRestorePorts, restoreFrom } from '#server/offline.ts'
 import type { TakeoverFlags } from '#server/recovery/takeover-ports.ts'
+import { seePage } from '#util/pages.ts'
 import { reconfigure } from './configure.ts'
 import type { HostCall } from './flags.ts'
 import { toChanges, type Changes, Host } from './host.ts'
 import type { Machine } from './machine.ts'
+import { findZone, formatRecords, lookUpNames, toUsualZone, type ShopNames } from './names.ts'
 import { changeOwner } from './ownership.ts'
 import { Preflight, withPortOf } from './preflight.ts'
 import { applySettings, toResult, type Outcome } from './service.ts'
@@ -161,7 +164,7 @@ async function restoreShop(
  * to the shop's domain.
  */
 export async function findOtherNames(
-  machine: Pick<Machine, 'resolve'>,
+  names: Pick<ShopNames, 'resolve'>,
   { https, adminUrl, adminHttp }: NodeFlags,
 ): Promise<Changes> {
   if (https === null || https.files !== null) return {}
@@ -169,9 +172,9 @@ export async function findOtherNames(
   const bare = domain.replace(/^www\./, '')
   const alias = bare === domain ? `www.${domain}` : bare
   const admin = `admin.${bare}`
-  const own = await machine.resolve(domain)
+  const own = await names.resolve(domain)
   const isUsable = async (name: string): Promise<boolean> => {
-    const addresses = otherNames.includes(name) ? [] : await machine.resolve(name)
+    const addresses = otherNames.includes(name) ? [] : await names.resolve(name)
     return addresses.length > 0 && addresses.every((address) => own.includes(address))
   }
   const url = Object.assign(new URL(https.origin), { hostname: admin }).origin
@@ -190,7 +193,12 @@ async function createShop(host: Host, call: InitCall, hasData: boolean): Promise
       `this host had a shop, and ${host.dataDirectory} has none. Add --restore, ` +
         `or run \`souk join\`. For an empty shop, first delete ${machine.configDirectory}/souk.env`,
     )
-  const changes = await planSettings(host, call)
+  const planned = await planSettings(host, call)
+  const settings = { ...stored, ...planned }
+  const mayFindZone = !flags.copy && !settings['SOUK_DNS_ZONE'] && !('SOUK_DNS_ZONE' in call.variables)
+  const zone = mayFindZone ? await findZone(machine, settings) : null
+  if (zone !== null) machine.report(`${zone} is delegated, so the hosts will answer for it.`)
+  const changes = { ...planned, ...(zone !== null && { SOUK_DNS_ZONE: zone }) }
   using preview = host.preview(changes)
   const address = await checkHost(host, preview, flags)
   await machine.control('stop')
@@ -207,7 +215,7 @@ async function createShop(host: Host, call: InitCall, hasData: boolean): Promise
     changeOwner(host.dataDirectory, machine.owner)
   }
   await host.save({
-    ...(await findOtherNames(machine, preview.flags)),
+    ...(await findOtherNames(await lookUpNames(machine, preview.settings), preview.flags)),
     ...changes,
     SOUK_P2P_PUBLIC: address,
   })
@@ -242,6 +250,19 @@ async function setUp(host: Host, call: InitCall): Promise<Outcome> {
   return await reconfigure(host, call)
 }
 
+function adviseDelegation(
+  { addresses }: Machine,
+  { flags: { domain } }: InitCall,
+  { view }: Outcome,
+): string {
+  const own = addresses.filter((address) => ipaddr.parse(address).range() === 'unicast')
+  return [
+    `${domain} has fixed records, so a host that fails silently costs visitors. To prevent that, let the`,
+    `hosts answer for the name. ${seePage('dns')} The records of this host are:`,
+    formatRecords(toUsualZone(domain), { node: view.node, addresses: own }),
+  ].join('\n')
+}
+
 /**
  * Runs `souk init`.
  * @throws CliError or UsageError
@@ -268,6 +289,9 @@ export async function init(machine: Machine, call: InitCall): Promise<CommandRes
     ...(recoveryFile === null
       ? []
       : ['', `Store ${recoveryFile} elsewhere, as in a password manager. No backup can be read without it.`]),
+    ...(outcome.view.isCopy || outcome.view.dns !== null
+      ? []
+      : ['', adviseDelegation(machine, call, outcome)]),
     '',
     'On each other host, run this within an hour:',
     '',

@@ -1,6 +1,7 @@
 import { isIPv6 } from 'node:net'
 import type { CommandResult } from '#cli/command.ts'
 import { CliError } from '#cli/errors.ts'
+import { nameServersWanted } from '#node/ops/balancer/port.ts'
 import { splitHostPort } from '#server/flags/flag-values.ts'
 import {
   createEnrollmentClient,
@@ -16,6 +17,7 @@ import { reconfigure } from './configure.ts'
 import type { HostCall } from './flags.ts'
 import { nameLengthMax, toChanges, type Changes, Host } from './host.ts'
 import type { Machine } from './machine.ts'
+import { formatRecords } from './names.ts'
 import { Preflight, withPortOf, type DomainAddresses } from './preflight.ts'
 import { applySettings, toResult, type Outcome } from './service.ts'
 
@@ -72,7 +74,13 @@ async function enroll(host: Host, token: JoinToken, { flags, variables }: HostCa
   await using preflight = new Preflight(host.machine, preview.settings, flags.skipChecks)
   preflight.checkClock(aheadMs, enrollment.node)
   await preflight.holdPorts()
-  const domain = await preflight.checkDomain()
+  const ownPeerHost = given['SOUK_P2P_PUBLIC']
+    ? splitHostPort(given['SOUK_P2P_PUBLIC']).host
+    : enrollment.observedHost
+  const domain = await preflight.checkDomain([
+    ...members.map(({ p2p }) => splitHostPort(p2p).host),
+    ownPeerHost,
+  ])
   const address = given['SOUK_P2P_PUBLIC'] || withPortOf(chooseAddress(enrollment, domain), preview.flags.p2p)
   const name = given['SOUK_NAME'] || chooseName(enrollment, host.defaultName, address)
   const namesake = members.find(({ node, replaceable }) => node === name && !replaceable)
@@ -85,11 +93,13 @@ async function enroll(host: Host, token: JoinToken, { flags, variables }: HostCa
   // Below, the member tests this host's web ports by connecting to them. Give it only addresses of the IP
   // version (4 or 6) over which this host reached it, because it may not support the other version.
   const own = domain.own.filter((one) => isIPv6(one) === isIPv6(enrollment.observedHost))
+  const { zone, delegated } = await preflight.lookUpNames()
   const [outbound, inbound] = await Promise.all([
     findUnreachable(members.flatMap(({ alive, p2p }) => (alive ? [p2p] : []))),
     client.findUnreachable([
       address,
       ...['https', 'http-redirect'].flatMap((flag) => preflight.listHeld(flag, own)),
+      ...own.filter((one) => delegated.includes(one)).map((one) => withPortOf(one, ':53')),
     ]),
     preflight.checkBackups(preview.flags, { isNewShop: false, mayWrite: !enrollment.isCopy }),
   ])
@@ -103,9 +113,17 @@ async function enroll(host: Host, token: JoinToken, { flags, variables }: HostCa
   for (const one of inbound)
     preflight.fail(
       'ports',
-      `${enrollment.node} can't connect to this host at ${one}. Open that TCP port in the firewall.`,
+      `${enrollment.node} can't connect to this host at ${one}. Open that TCP port in the firewall.` +
+        (one.endsWith(':53') ? ' Open it for UDP too.' : ''),
     )
   preflight.finish()
+  const hasFewNameServers =
+    delegated.filter((one) => isIPv6(one) === isIPv6(ownPeerHost)).length < nameServersWanted
+  if (zone !== null && hasFewNameServers && !domain.own.some((one) => delegated.includes(one)))
+    host.machine.report(
+      `Add these records, so that this host answers for ${zone} too:\n` +
+        formatRecords(zone, { node: name, addresses: domain.own }),
+    )
   return { ...changes, SOUK_NAME: name, SOUK_P2P_PUBLIC: address }
 }
 

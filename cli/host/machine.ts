@@ -6,6 +6,8 @@ import { ClusterClient } from '#cli/client.ts'
 import { CliError } from '#cli/errors.ts'
 import { restartNode } from '#cli/restart.ts'
 import { printError } from '#cli/terminal.ts'
+import type { Delegation } from '#node/ops/balancer/port.ts'
+import { findCname, readDelegation } from '#server/dns/delegation.ts'
 import type { Variables } from '#server/flags/command-line.ts'
 import {
   configDirectory,
@@ -28,6 +30,10 @@ export type Machine = {
   readonly owner: { readonly uid: number; readonly gid: number }
   /** Returns a name's IP addresses, or none if it does not resolve. */
   resolve(name: string): Promise<readonly string[]>
+  /** Returns the target of a name's CNAME record, or null. */
+  findCname(name: string): Promise<string | null>
+  /** Asks the parent zone about a delegated name and the shop's names. Returns null if it does not answer. */
+  readDelegation(zone: string, names: readonly string[]): Promise<Delegation | null>
   /** Returns false only if the system says that no time server has set its clock. */
   isClockSynchronized(): boolean
   /** Returns the environment of the running node, or null if none runs. */
@@ -141,6 +147,8 @@ export function openMachine({ lockWaitMs = 0, report = printError } = {}): Machi
     addresses: Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address)),
     owner: { uid: Number(run('id', '-u', 'souk')), gid: Number(run('id', '-g', 'souk')) },
     resolve,
+    findCname,
+    readDelegation,
     isClockSynchronized: () =>
       spawnSync('timedatectl', ['show', '--value', '-p', 'NTPSynchronized'], {
         encoding: 'utf8',

@@ -4,6 +4,8 @@ import { createServer, type Server } from 'node:http'
 import { isIPv6 } from 'node:net'
 import { tryFetch } from '#cli/client.ts'
 import { CliError, getErrorCode } from '#cli/errors.ts'
+import { listPublicAddresses } from '#node/ops/balancer/choose.ts'
+import { NameServer, listDnsHosts } from '#server/dns/name-server.ts'
 import { environmentName, type Variables } from '#server/flags/command-line.ts'
 import { joinHostPort, splitHostPort } from '#server/flags/flag-values.ts'
 import type { NodeFlags } from '#server/flags/flags.ts'
@@ -15,6 +17,7 @@ import { seePage } from '#util/pages.ts'
 import type { CheckName } from './flags.ts'
 import { backupDirectory } from './host.ts'
 import type { Machine } from './machine.ts'
+import { findDomain, formatRecords, listNames, lookUpNames, toUsualZone, type ShopNames } from './names.ts'
 
 const clockToleranceMs = 30_000
 const probeTimeoutMs = 2_500
@@ -26,13 +29,8 @@ export function withPortOf(host: string, address = ''): string {
   return joinHostPort(host, splitHostPort(address).port)
 }
 
-/** Returns the name for which a node with these settings serves HTTPS, or null if it does not. */
-export function findDomain({ SOUK_HTTPS, SOUK_PUBLIC_URL }: Variables): string | null {
-  return SOUK_HTTPS && SOUK_PUBLIC_URL ? new URL(SOUK_PUBLIC_URL).hostname : null
-}
-
 /**
- * The IP addresses of the shop's domain, split into this host's (`own`) and the rest (`others`). IPv4
+ * The IP addresses of the shop's domain and name servers, split into this host's (`own`) and the rest (`others`). IPv4
  * addresses come first.
  */
 export type DomainAddresses = { readonly own: readonly string[]; readonly others: readonly string[] }
@@ -51,6 +49,9 @@ export class Preflight {
    */
   readonly #servers = new Map<string, Server>()
   readonly #nonce = randomUUID()
+  /** Occupies the node's DNS port during the checks. */
+  readonly #nameServer = new NameServer()
+  #names: Promise<ShopNames> | null = null
 
   constructor(machine: Machine, settings: Variables, skipped: readonly CheckName[] | null) {
     this.#machine = machine
@@ -102,6 +103,26 @@ export class Preflight {
         this.fail('ports', `${problem} give another --${flag}.`)
       }
     }
+    if (!running['SOUK_DNS_ZONE']) await this.#holdDnsPort()
+  }
+
+  /** One free address is enough, because a program such as libvirt's dnsmasq may hold a private one. */
+  async #holdDnsPort(): Promise<void> {
+    if (!this.#settings['SOUK_DNS_ZONE']) return
+    const { host, port } = splitHostPort(this.#settings['SOUK_DNS'] || '[::]:53')
+    const hosts = listDnsHosts(host)
+    const failures = await this.#nameServer.listen(hosts, port)
+    if (failures.size === hosts.length)
+      this.fail(
+        'ports',
+        `this host can't serve DNS (${[...failures.values()][0] ?? 'it has no address'}). Stop the program ` +
+          `that \`sudo ss -lunp sport = ${port}\` names, or give another --dns.`,
+      )
+  }
+
+  /** Returns what the DNS says about the shop's names. */
+  lookUpNames(): Promise<ShopNames> {
+    return (this.#names ??= lookUpNames(this.#machine, this.#settings))
   }
 
   /**
@@ -113,27 +134,56 @@ export class Preflight {
     return this.#servers.has(flag) ? hosts.map((host) => withPortOf(host, address)) : []
   }
 
-  /** Checks that the domain leads to this host. Call it after `holdPorts`. */
-  async checkDomain(): Promise<DomainAddresses> {
+  /**
+   * Checks that the domain leads to this host. Call it after `holdPorts`. `peerHosts` are the hosts of the
+   * members' peer addresses, with this host's. A delegated name can lead to those without a record.
+   */
+  async checkDomain(peerHosts: readonly string[] = []): Promise<DomainAddresses> {
     const domain = findDomain(this.#settings)
     if (domain === null) return { own: [], others: [] }
-    const found = await this.#machine.resolve(domain)
-    const all = found.toSorted(ascending((one) => Number(isIPv6(one))))
+    const { zone, delegation, delegated, resolve } = await this.lookUpNames()
+    const found = await resolve(domain)
+    const balanced = listPublicAddresses(delegated, peerHosts)
+    const all = [...new Set([...balanced, ...found])].toSorted(ascending((one) => Number(isIPv6(one))))
     const isOwn = await Promise.all(all.map((address) => this.#isOwn(address)))
     const own = all.filter((_, index) => isOwn[index])
-    if (all.length === 0)
-      this.fail(
-        'dns',
-        `${domain} has no public address. ` +
-          'Add an A record for each host, and remove the name from /etc/hosts if it is there.',
+    const host = { node: this.#settings['SOUK_NAME'] || this.#machine.hostName, addresses: own }
+    const behindNat = 'behind NAT, also forward ports 80 and 443'
+    const failDns = (problem: string): void => this.fail('dns', problem)
+    if (zone === null) {
+      if (all.length === 0)
+        failDns(
+          `${domain} has no public address. ` +
+            'Add an A record for each host, and remove the name from /etc/hosts if it is there.' +
+            (domain.startsWith('www.')
+              ? ` Better, let the hosts answer for it, with these records for this host:\n` +
+                formatRecords(toUsualZone(domain), host, [domain])
+              : ''),
+        )
+      else if (own.length === 0)
+        failDns(
+          `${domain} points at ${all.join(', ')}, and not at this host. Add an A record for it; ${behindNat}.`,
+        )
+    } else if (delegation === null)
+      failDns(`the parent zone of ${zone} does not answer. Allow outgoing DNS queries, to UDP port 53.`)
+    else if (!own.some((address) => balanced.includes(address)))
+      failDns(
+        `${zone} is not delegated to this host. Add these records; ${behindNat}:\n${formatRecords(zone, host)}`,
       )
-    else if (own.length === 0)
-      this.fail(
-        'dns',
-        `${domain} points at ${all.join(', ')}, and not at this host. Add an A record for it; ` +
-          'behind NAT, also forward ports 80 and 443.',
-      )
+    else if (found.length === 0) failDns(`${domain} has no public address. Make it a CNAME of ${zone}.`)
     return { own, others: all.filter((address) => !own.includes(address)) }
+  }
+
+  /** Checks that no name of the shop still leads to a zone for which the hosts will stop answering. */
+  async checkFormerZone(zone: string): Promise<void> {
+    const names = (await this.#machine.readDelegation(zone, listNames(this.#settings)))?.balancedNames
+    if (names === undefined) this.fail('dns', `the parent zone of ${zone} does not answer.`)
+    else if (names.length > 0)
+      this.fail(
+        'dns',
+        `${zone} is still the target of ${names.join(', ')}. First give each of those names an A record for ` +
+          'each host instead, and wait for the time to live of its CNAME.',
+      )
   }
 
   /**
@@ -143,22 +193,27 @@ export class Preflight {
   async checkAdminName(): Promise<void> {
     const name = URL.parse(this.#settings['SOUK_ADMIN_URL'] ?? '')?.hostname
     if (name === undefined || findDomain(this.#settings) === null) return
-    if ((await this.#machine.resolve(name)).length === 0)
+    const { resolve } = await this.lookUpNames()
+    if ((await resolve(name)).length === 0)
       this.fail('dns', `${name} has no public address. Give it the records of the shop’s domain.`)
   }
 
   async #isOwn(address: string): Promise<boolean> {
     if (this.#machine.addresses.includes(address)) return true
-    // Accept the address if it is the configured `--p2p-public`. The probe below can't recognize this host
-    // while a running node occupies the web ports.
+    // Accept the address if it is the configured `--p2p-public`. Some NATs don't let the request below through.
     for (const settings of [this.#settings, this.#machine.readRunningSettings()])
       if (splitHostPort(settings?.['SOUK_P2P_PUBLIC'] ?? '').host === address) return true
-    // Send a request to the address, and check whether this process's temporary server responds. Behind NAT,
-    // as in most clouds, no local interface has the public address.
-    const targets = ['http-redirect', 'https'].flatMap((flag) => this.listHeld(flag, [address]))
-    if (targets.length === 0) return false
-    const response = await tryFetch(`http://${targets[0]}/`, { method: 'HEAD', timeoutMs: probeTimeoutMs })
-    return response?.headers.get('souk-preflight') === this.#nonce
+    // Send a request to the address, and check whether this process's temporary server or this host's running
+    // node responds. Behind NAT, as in most clouds, no local interface has the public address.
+    const listener = this.#settings['SOUK_HTTP_REDIRECT'] || this.#settings['SOUK_HTTPS']
+    const url = `http://${withPortOf(address, listener)}/`
+    const headers = (await tryFetch(url, { method: 'HEAD', redirect: 'manual', timeoutMs: probeTimeoutMs }))
+      ?.headers
+    const runningNode = this.#machine.readRunningSettings()?.['SOUK_NAME']
+    return (
+      headers?.get('souk-preflight') === this.#nonce ||
+      (!!runningNode && headers?.get('souk-node') === runningNode)
+    )
   }
 
   /**
@@ -238,6 +293,7 @@ export class Preflight {
 
   /** Frees the ports. */
   async [Symbol.asyncDispose](): Promise<void> {
+    this.#nameServer.close()
     for (const server of this.#servers.values()) {
       const closed = once(server.close(), 'close')
       server.closeAllConnections()

@@ -11,7 +11,8 @@ import { deriveNodeUrl } from '#server/network/reachable.ts'
 import { seePage } from '#util/pages.ts'
 import type { HostCall } from './flags.ts'
 import type { Host } from './host.ts'
-import { findDomain, withPortOf } from './preflight.ts'
+import { findDomain, lookUpNames } from './names.ts'
+import { withPortOf } from './preflight.ts'
 import { toLocalUrl } from './settings-file.ts'
 
 /**
@@ -156,7 +157,11 @@ async function waitForHttps(host: Host, timeoutMs: number): Promise<Omit<Outcome
   if (domain === null) return { notes: [], failure: null }
   const variable = settings['SOUK_HTTP_REDIRECT'] ? 'SOUK_HTTP_REDIRECT' : 'SOUK_HTTPS'
   await waitUntil(() => isListening(settings, variable), openTimeoutMs)
-  const addresses = (await machine.resolve(domain)).map((one) => withPortOf(one, settings[variable]))
+  // A delegated name leads only to the hosts that respond, so its certificate waits for no other host.
+  const isBalanced = (await lookUpNames(machine, settings)).delegation?.balancedNames.includes(domain)
+  const addresses = (isBalanced ? [] : await machine.resolve(domain)).map((one) =>
+    withPortOf(one, settings[variable]),
+  )
   const missing = (await findUnreachable(addresses)).join(', ')
   const remedy = 'Join those hosts, open that port in their firewalls, or delete their DNS records.'
   if (!(await fetchClusterStatus(url))?.certificate?.expiresAt) {
@@ -219,7 +224,10 @@ export async function settle(
 }
 
 function listWarnings({ machine, settings }: Host, { condition, members, isCopy }: ClusterView): string[] {
-  const troubles = condition.troubles.filter(({ kind }) => kind !== 'certificate' && kind !== 'alias')
+  // The commands check the certificate and the delegation themselves. The status lags behind a change of those.
+  const troubles = condition.troubles.filter(
+    ({ kind }) => !['certificate', 'alias', 'delegation'].includes(kind),
+  )
   const canAlert = Object.keys(settings).some((name) => /^SOUK_(SMTP|HEARTBEAT)_URL/.test(name))
   return [
     ...troubles.map(({ sentence, remedy }) => `${sentence} ${remedy ?? ''}`.trim()),

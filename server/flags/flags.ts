@@ -2,6 +2,7 @@ import { BlockList } from 'node:net'
 import { hostname } from 'node:os'
 import { z } from 'zod'
 import type { Address } from '#node/core/network/address.ts'
+import { answerTtlSeconds } from '#node/ops/balancer/port.ts'
 import { isReachable, deriveNodeUrl, derivePublicAddress } from '#server/network/reachable.ts'
 import { defaultCurrencyCode } from '#util/currencies.ts'
 import { hourMs } from '#util/durations.ts'
@@ -116,7 +117,9 @@ export const nodeFlags = {
   },
   'stop-delay': {
     value: 'TIME',
-    help: 'how long a stopping node keeps serving while /readyz fails, so that load balancers can notice',
+    help:
+      'how long a stopping node keeps serving while /readyz fails, so that load balancers can notice; ' +
+      'at least 12s with --dns-zone',
     schema: duration,
     fallback: '5s',
   },
@@ -252,6 +255,12 @@ export const nodeFlags = {
   },
 } as const satisfies FlagTable
 
+/**
+ * With `--dns-zone`, a stopping node serves at least this long, until resolvers have dropped its address. The
+ * host may lose its power right after that, as in a reboot.
+ */
+const dnsStopDelayMs = (answerTtlSeconds + 2) * 1_000
+
 type ParsedFlags = FlagValues<typeof nodeFlags>
 
 /**
@@ -292,7 +301,7 @@ export function checkFlags(given: ParsedFlags, hostName = hostname()) {
     shop: sharedAddress(given.shop, given.http),
     /** The base URL for links in e-mails. */
     shopUrl: given.publicUrl ?? deriveNodeUrl(given.shop ?? given.http, nodeConfig.p2p),
-    stopDelayMs: given.stopDelay,
+    stopDelayMs: Math.max(given.stopDelay, given.dnsZone === null ? 0 : dnsStopDelayMs),
     trustedProxies: given.trustedProxy ?? new BlockList(),
     p2pListen: given.p2p,
     corsOrigins: given.corsOrigin ?? [],

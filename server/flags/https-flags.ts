@@ -44,6 +44,18 @@ export const httpsFlags = {
       'certificates and redirect to --public-url',
     schema: commaSeparated.pipe(z.array(domainName).max(aliasesMax, `at most ${aliasesMax} names`)),
   },
+  'dns-zone': {
+    value: 'NAME',
+    help:
+      'name that is delegated to the hosts, such as nodes.shop.example; ' +
+      'they answer for it with the hosts that serve',
+    schema: domainName,
+  },
+  dns: {
+    value: 'IP:PORT',
+    help: 'address of the name server for --dns-zone (default: [::]:53, which leaves out loopback addresses)',
+    schema: fixedPort.refine((text) => isIP(splitHostPort(text).host) !== 0, 'an IP address and a port'),
+  },
   'acme-url': {
     value: 'URL',
     help: 'ACME directory of the certificate authority, whose terms you accept (default: Let’s Encrypt)',
@@ -86,6 +98,8 @@ type Given = FlagValues<typeof httpsFlags> & {
  */
 export function checkHttpsFlags(given: Given) {
   const { https, httpRedirect, acmeUrl, acmeEmail, tlsCertFile, tlsKeyFile, publicPaths, alias } = given
+  const { dnsZone, dns } = given
+  if (dnsZone !== null && https === null) throw new UsageError('--dns-zone has no effect without --https')
   if (https === null) {
     if ((httpRedirect ?? acmeUrl ?? acmeEmail ?? tlsCertFile ?? tlsKeyFile ?? publicPaths ?? alias) === null)
       return null
@@ -110,6 +124,7 @@ export function checkHttpsFlags(given: Given) {
     origin: url.origin,
     address: splitHostPort(https),
     redirect: httpRedirect === null ? null : splitHostPort(httpRedirect),
+    dns: dnsZone === null ? null : { zone: dnsZone, address: splitHostPort(dns ?? '[::]:53') },
     publicPaths: publicPaths ?? [],
     files: checkSource(given, name),
     directoryUrl: acmeUrl ?? letsEncryptUrl,

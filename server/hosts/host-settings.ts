@@ -44,6 +44,7 @@ const listenHosts = new Map([
   ['SOUK_P2P', '[::]'],
   ['SOUK_HTTPS', '[::]'],
   ['SOUK_HTTP_REDIRECT', '[::]'],
+  ['SOUK_DNS', '[::]'],
   // Listen on loopback, because these ports are not encrypted and must not become public.
   ['SOUK_HTTP', '127.0.0.1'],
   ['SOUK_ADMIN_HTTP', '127.0.0.1'],

@@ -20,6 +20,7 @@ const ignoredFlags: readonly string[] = [
   'admin-http',
   'p2p',
   'http-redirect',
+  'dns',
   'log-level',
   'currency',
   'tls-key-file',

@@ -1,25 +1,18 @@
 /** Connects the certificates module to the real CA, DNS, network and files. */
 
-import { once } from 'node:events'
-import { get as getHttp, type ClientRequest, type IncomingMessage, type RequestOptions } from 'node:http'
-import { get as getHttps } from 'node:https'
-import { isIP } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { TLSSocket } from 'node:tls'
 import type { DnsResolver } from '#node/core/network/address.ts'
+import { addressesMax } from '#node/ops/balancer/port.ts'
 import type { Certificate, HttpsPorts } from '#node/ops/certificates/port.ts'
 import { UsageError } from '#server/flags/command-line.ts'
 import type { HttpsConfig } from '#server/flags/https-flags.ts'
-import { readBodyPrefix } from '#server/network/http-client.ts'
 import { createCipher } from '#server/secrets/cipher.ts'
 import type { Keyring } from '#server/secrets/keyring.ts'
 import { isSoukError } from '#util/errors.ts'
 import { createAcmeClient } from './acme.ts'
 import { parseCertificate } from './certificate.ts'
+import { createHostProbe, fetchChallenge, probeTimeoutMs } from './probes.ts'
 
-/** The timeout of a probe. It is enough for TCP, TLS and a request between continents. */
-const probeTimeoutMs = 1_500
-const addressesMax = 32
 /**
  * Debian's /etc/hosts maps the host's own name to this address. If the host has the same name as the shop's
  * domain, a lookup returns this address instead of the real ones, so it is ignored.
@@ -55,33 +48,6 @@ export function readOwnCertificate(
 }
 
 /**
- * Sends a GET on a new connection, and returns the result of `read` for a 200 response. Returns null for any
- * other outcome.
- */
-async function probe(
-  send: (options: RequestOptions) => ClientRequest,
-  read: (response: IncomingMessage) => Promise<string> | string | null,
-): Promise<string | null> {
-  const request = send({ agent: false, signal: AbortSignal.timeout(probeTimeoutMs) })
-  // Prevent an unhandled `error` event. An error after the response's headers also ends the body, so `read`
-  // notices it.
-  request.on('error', () => undefined)
-  try {
-    const [response] = (await once(request, 'response')) as [IncomingMessage]
-    return response.statusCode === 200 ? await read(response) : null
-  } catch {
-    return null
-  } finally {
-    request.destroy()
-  }
-}
-
-function readNodeName({ socket, headers }: IncomingMessage): string | null {
-  const notAfterMs = (socket as TLSSocket).getPeerX509Certificate()?.validToDate.getTime() ?? 0
-  return notAfterMs > Date.now() ? (headers['souk-node']?.toString() ?? null) : null
-}
-
-/**
  * Returns the real implementations of what the certificates module needs: the CA, DNS and HTTP probes. `own`
  * returns the latest result of `readOwnCertificate`.
  */
@@ -91,15 +57,7 @@ export function createHttpsPorts(
   dns: DnsResolver,
   own: () => Certificate | null,
 ): HttpsPorts {
-  const { name, otherNames, files, redirect } = config
-  const url = new URL(config.origin)
-  const headers = { Host: url.host }
-  // If the shop's URL has the standard HTTPS port, probe ports 443 and 80, even if a firewall forwards them
-  // to other local ports.
-  const [port, challengePort] = url.port === '' ? [443, 80] : [Number(url.port), redirect?.port]
-  // Don't verify the certificate chain, because this host may not trust the shop's CA. That is safe: the
-  // probe sends no secret, and its result only decides whether an impaired node closes its ports.
-  const tls = { servername: isIP(name) === 0 ? name : '', rejectUnauthorized: false }
+  const { name, otherNames, files } = config
   const addresses = new Map<string, readonly string[]>()
   return {
     name,
@@ -115,16 +73,7 @@ export function createHttpsPorts(
       await Promise.race([lookup, sleep(probeTimeoutMs, null, { ref: false })])
       return addresses.get(which) ?? []
     },
-    fetchChallenge: (host, token) => {
-      const path = `/.well-known/acme-challenge/${token}`
-      return probe(
-        (options) => getHttp({ ...options, host, port: challengePort, path, headers }),
-        readBodyPrefix,
-      )
-    },
-    findReadyNode: (host, { orders }) => {
-      const path = orders ? '/readyz?orders' : '/readyz'
-      return probe((options) => getHttps({ ...options, ...tls, host, port, path, headers }), readNodeName)
-    },
+    fetchChallenge: (host, token) => fetchChallenge(config, host, token),
+    probe: createHostProbe(config),
   }
 }

@@ -75,7 +75,7 @@ export function createContext(
     reloadable: { files, sharedSettings: readSharedSettings() },
     ownAddress: new OwnAddress(flags, {
       listInterfaces,
-      resolve: (name) => dns.resolve(name),
+      resolve: async (name) => getNode().api.balancer.listHosts() ?? (await dns.resolve(name)),
       leadsHere: (address) => leadsHere(getNode(), address),
     }),
     passwordLinks: new PasswordLinks(keyring, flags.shopUrl, () => getNode().api.clusterTime.calendarMs()),

@@ -12,6 +12,7 @@ import { createTransport } from '#node/core/network/transport.ts'
 import type { OpenedStores } from '#node/core/state/databases.ts'
 import type { ShopStores } from '#node/modules.ts'
 import { SoukNode } from '#node/node.ts'
+import { createDnsPorts } from '#server/dns/ports.ts'
 import { featureParts } from '#server/features.ts'
 import { createEnrollmentHandler } from '#server/hosts/enrollment.ts'
 import { createChangeHandler } from '#server/hosts/setting-changes.ts'
@@ -96,6 +97,7 @@ export function createNode(
       handleEvent: (...call) => getHttpApp().handleEvent(...call),
     },
     https: flags.https && createHttpsPorts(flags.https, keyring, dns, () => reloadable.files.certificate),
+    dns: flags.https && createDnsPorts(flags.https),
     signer: keyring,
     currentTrace,
     currentActor,

@@ -6,6 +6,7 @@ import { checkBindable, type HttpServer } from '#http/core/server/server.ts'
 import { startupWaitMaxMs } from '#node/core/homes/startup-barrier.ts'
 import { type DnsResolver, formatAddress, parseAddress, type Address } from '#node/core/network/address.ts'
 import { findListenHosts } from '#node/core/network/listen.ts'
+import { publishAnswers } from '#server/dns/publish.ts'
 import { systemClock } from '#server/runtime/system.ts'
 import { getImageDirectory } from '#server/storage/image-directory.ts'
 import { seePage } from '#util/pages.ts'
@@ -85,6 +86,10 @@ async function startNode(parts: ProcessParts): Promise<void> {
     scrubber: node.parts.scrubber,
   })
   ownAddress.start({ clock: systemClock(), logger })
+  if (flags.https?.dns)
+    publishAnswers({ clock: systemClock(), logger }, flags.https.dns.address, () =>
+      node.api.balancer.answer(),
+    )
   watchdog.start(systemClock(), logger)
 }
 

@@ -5,6 +5,7 @@ import { readFileSync } from 'node:fs'
 
 const pages = [
   'install',
+  'dns',
   'settings',
   'copy',
   'restore',
@@ -12,6 +13,11 @@ const pages = [
   'troubles/quorum-lost',
   'troubles/settings-differ',
 ]
+/** The headings of dns.md that have commands. */
+export const delegationHeadings = {
+  begin: 'Delegate the name of a running shop',
+  end: 'Go back to fixed records',
+}
 const sections = pages.flatMap((page) =>
   readFileSync(new URL(`../../docs/operating/${page}.md`, import.meta.url), 'utf8').split(/^##? (?:\d\. )?/m),
 )
@@ -40,7 +46,9 @@ export function readBlocks(heading: string, placeholders: Record<string, string>
     .replaceAll(pattern, (name) => placeholders[name] ?? name)
 }
 
-/** Returns the headings whose commands were never read. */
+/** Returns the headings whose commands were never read, except those that `delegation.ts` runs. */
 export function listUnreadHeadings(): string[] {
-  return [...unread].map((section) => section.slice(0, section.indexOf('\n')))
+  return [...unread]
+    .map((section) => section.slice(0, section.indexOf('\n')))
+    .filter((heading) => !Object.values(delegationHeadings).includes(heading))
 }

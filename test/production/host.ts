@@ -87,11 +87,7 @@ export class Host {
    * fire.
    */
   async takeSnapshot(snapshot: string): Promise<void> {
-    const freeze = (state: number): string =>
-      existsSync(this.#cgroup)
-        ? `echo ${state} >${this.#cgroup}/cgroup.freeze
-          until grep -q 'frozen ${state}' ${this.#cgroup}/cgroup.events; do sleep 0.01; done`
-        : ''
+    const freeze = (state: number): string => (existsSync(this.#cgroup) ? this.#toFreezeScript(state) : '')
     await sh(`
       rm -rf ${snapshot}.snapshot
       echo ${this.#machineId} >${snapshot}.machine
@@ -101,6 +97,26 @@ export class Host {
       ${copyDisk(`${this.name}.disk/upper`, `${snapshot}.snapshot`)}
       rm -r ${snapshot}.snapshot/var/lib/souk
       mv ${snapshot}.data ${snapshot}.snapshot/var/lib/souk`)
+  }
+
+  #toFreezeScript(state: number): string {
+    return `echo ${state} >${this.#cgroup}/cgroup.freeze
+      until grep -q 'frozen ${state}' ${this.#cgroup}/cgroup.events; do sleep 0.01; done`
+  }
+
+  /** Stops or resumes all its processes, the watchdog too. The kernel still accepts connections. */
+  async setFrozen(isFrozen: boolean): Promise<void> {
+    await sh(this.#toFreezeScript(Number(isFrozen)))
+  }
+
+  /** Replaces the firewall. Each rule is in the syntax of nftables, and applies in both directions. */
+  async setFirewall(...rules: string[]): Promise<void> {
+    const chains = ['input', 'output'].map(
+      (hook) =>
+        `chain ${hook} { type filter hook ${hook} priority 0; ${hook[0]}ifname lo accept; ` +
+        `${rules.map((rule) => `${rule}; `).join('')}}; `,
+    )
+    await sh(`ip netns exec ${this.name} nft "$1"`, `flush ruleset; table ip test { ${chains.join('')}}`)
   }
 
   /**

@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import { startPebble } from '#test/fixtures/pebble.ts'
 import { startS3Server } from '#test/fixtures/s3-server.ts'
 import { TestSmtpServer } from '#test/fixtures/smtp-server.ts'
+import { startDnsServers } from './dns-servers.ts'
 import { Host, gateway } from './host.ts'
 import { directory, sh } from './shell.ts'
 
@@ -17,8 +18,11 @@ export const domain = 'shop.example'
 /** The domain of the spare host. */
 export const copyDomain = 'copy.example'
 
-/** Starts all of it. It runs until the namespaces of `isolate` end. */
-export async function startInternet() {
+/**
+ * Starts all of it. It runs until the namespaces of `isolate` end. With `hasRealDns`, the DNS consists of the
+ * servers of `dns-servers.ts`, in which the caller creates the records, and `listFirst` has no effect.
+ */
+export async function startInternet({ hasRealDns = false } = {}) {
   const hosts = ['a', 'b', 'c'].map((name, index) => new Host(name, index)) as [Host, Host, Host]
   await sh(`
     mkdir -p home trusted
@@ -29,7 +33,11 @@ export async function startInternet() {
     # It may be a link into /run, which is empty here.
     [ -e /etc/resolv.conf ] || install -D /dev/null "$(readlink -m /etc/resolv.conf)"
     mount --bind resolv.conf /etc/resolv.conf`)
-  const pebble = await startPebble({ host: gateway, dnsPort: 53 })
+  if (hasRealDns) await startDnsServers()
+  const pebble = await startPebble({
+    host: gateway,
+    ...(hasRealDns ? { resolver: `${gateway}:53` } : { dnsPort: 53 }),
+  })
   /** Makes the domain list `first` before the other hosts. */
   const listFirst = (first: Host): void =>
     pebble.setAddresses(

@@ -20,8 +20,8 @@ import {
   c,
   callApi,
   countMails,
+  countPassed,
   follow,
-  formatSeconds,
   hosts,
   install,
   internet,
@@ -29,7 +29,6 @@ import {
   listLostPurchases,
   onAll,
   orderAndBackUp,
-  passed,
   readRunningVersion,
   readService,
   reinstall,
@@ -55,6 +54,7 @@ import {
   shop,
 } from './shoppers.ts'
 import { testOneHost, testThreeHosts } from './snapshots.ts'
+import { formatSeconds } from './steps.ts'
 
 const lostOrdersMsMax = 10_000
 /** Less than a node takes to stop and start. */
@@ -395,6 +395,6 @@ await step('A takeover beside the live shop refuses, and if forced loses no orde
 
 await step('Every command of the guide has run', async () => assert.deepEqual(listUnreadHeadings(), []))
 console.log(
-  `\nHow long a shopper waited, and what appeared:\n${formatTable(waits)}\n\n${passed} passed, 0 failed`,
+  `\nHow long a shopper waited, and what appeared:\n${formatTable(waits)}\n\n${countPassed()} passed, 0 failed`,
 )
 process.exit(0)

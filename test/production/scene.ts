@@ -1,9 +1,7 @@
 /** Builds the packages and starts the hosts for `main.ts`, and has what its steps share. */
 
 import assert from 'node:assert/strict'
-import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { setDefaultCACertificates } from 'node:tls'
 import { until } from '#test/fixtures/real-cluster.ts'
 import { ada } from '#test/fixtures/shopper.ts'
@@ -12,11 +10,11 @@ import type { Host } from './host.ts'
 import { domain, startInternet } from './internet.ts'
 import { sh } from './shell.ts'
 import { confirmedAtMs, launchTrustingBrowser, placeOrder, shop } from './shoppers.ts'
+import { createSteps } from './steps.ts'
 
 const root = join(import.meta.dirname, '../..')
 export const versions = ['1.0.0', '1.0.1'] as const
 export const brokenVersion = '1.0.2'
-const stepTimeoutMs = 300_000
 
 await sh('mkdir home; cp "$1/docs/storefront.png" home', root)
 await sh('cp "$1/cli/local/sample/catalog.csv" home/sample-catalog.csv', root)
@@ -41,51 +39,21 @@ export const [a, b, c] = hosts
 setDefaultCACertificates([internet.root])
 export const browser = await launchTrustingBrowser()
 const placeholders = {
+  // This run has fixed records for the bare domain. `delegation.ts` follows the guide with `www`.
+  [`www.${domain}`]: domain,
   amd64: await sh('dpkg --print-architecture'),
   's3://BUCKET': s3.url,
   'https://s3.example': s3.endpoint,
   KEY_ID: s3.credentials.accessKeyId,
   SECRET: s3.credentials.secretAccessKey,
 }
-export let passed = 0
 
-export const formatSeconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`
 export const onAll = <T>(task: (host: Host) => Promise<T>): Promise<T[]> => Promise.all(hosts.map(task))
 export const waitUntilHealthy = () => onAll((host) => host.run('souk status --wait 1m'))
 export const readService = (host: Host, property: string) =>
   host.run(`systemctl show --value -p ${property} souk`)
 
-/** Runs a step. If it fails, saves the hosts' logs and ends the run. */
-export async function step(name: string, task: () => Promise<void>): Promise<void> {
-  console.log(`\n## ${name} (at ${formatSeconds(performance.now())})`)
-  try {
-    await Promise.race([task(), sleep(stepTimeoutMs).then(() => assert.fail('the step timed out'))])
-    passed += 1
-  } catch (error) {
-    const results = join(root, 'test/results/production')
-    mkdirSync(results, { recursive: true })
-    for (const host of hosts)
-      writeFileSync(
-        join(results, `${host.name}.log`),
-        await host.run('sudo journalctl -o short-precise').catch(String),
-      )
-    console.log(error, `\nThe hosts' logs are in ${results}.\n${passed} passed, 1 failed`)
-    process.exit(1)
-  }
-}
-
-export async function follow(host: Host, heading: string, values = {}): Promise<string> {
-  const script = readBlocks(heading, { ...placeholders, ...values })
-  const output = await host.run(script)
-  console.log(
-    `admin@${host.name}$ ${script}${output
-      .replaceAll('\r', '')
-      .replace(/^[^]*(?=Setting up souk)/, '')
-      .replaceAll(/^/gm, '    ')}`,
-  )
-  return output
-}
-
+export const { step, follow, countPassed } = createSteps(hosts, placeholders)
 export const install = (host: Host, version: string) => follow(host, 'Install', { VERSION: version })
 export const saveCredentials = (host: Host) =>
   host.run(`echo '${readBlocks('Back up to S3', placeholders, 'ini')}' >s3-credentials`)

@@ -121,7 +121,8 @@ function createRedirector({ node, hosts, adminUrl }: AppContext, origin: string)
   return ({ url = '', headers: { host } }, response) => {
     const base = hosts.isAdmin(host) ? adminUrl : origin
     const send = (status: number, headers: object, body = ''): void => {
-      response.writeHead(status, { ...headers, 'Content-Length': body.length, Connection: 'close' }).end(body)
+      const common = { 'Souk-Node': node.self.node, 'Content-Length': body.length, Connection: 'close' }
+      response.writeHead(status, { ...headers, ...common }).end(body)
     }
     if (!url.startsWith(challengePath))
       return send(308, { Location: base + (/^\/[!-~]*$/.test(url) ? url : '/') })
@@ -181,11 +182,11 @@ export class PublicPorts {
   }
 
   /**
-   * Begins a graceful shutdown. The ports close at once if another node is serving shoppers. Otherwise they
+   * Begins a graceful shutdown. The ports close at once if shoppers can use another node. Otherwise they
    * stay open until `close`.
    */
   leave(): void {
-    if (!this.#isStopped && this.#shop.node.portGate.hasPeerInService()) void this.close()
+    if (!this.#isStopped && this.#shop.node.portGate.mayCloseAtOnce()) void this.close()
     this.#isStopped = true
     for (const { shutdown } of this.#open.values()) shutdown.leave()
   }

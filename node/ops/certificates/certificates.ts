@@ -1,5 +1,6 @@
 import type { Core } from '#node/core/core.ts'
 import { formatInstant } from '#node/core/log/outcome.ts'
+import type { BalancerService } from '#node/ops/balancer/balancer.ts'
 import type { SettingsService } from '#node/shop/settings/settings.ts'
 import { Semaphore } from '#util/concurrency.ts'
 import { dayMs } from '#util/durations.ts'
@@ -31,6 +32,7 @@ export type CertificateStatus = {
 }
 
 type CertificateServiceOptions = Core & {
+  readonly balancer: BalancerService
   readonly settings: SettingsService
   readonly https: HttpsPorts | null
 }

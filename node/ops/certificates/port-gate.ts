@@ -1,4 +1,5 @@
 import type { Core } from '#node/core/core.ts'
+import type { BalancerService } from '#node/ops/balancer/balancer.ts'
 import { Emitter } from '#util/emitter.ts'
 import { repeatingTask } from '#util/timing.ts'
 import type { CertificateService } from './certificates.ts'
@@ -11,7 +12,11 @@ const pollIntervalMs = 400
  */
 const confirmAfterMs = 3_000
 
-type PortGateOptions = Core & { readonly https: HttpsPorts | null; readonly certificates: CertificateService }
+type PortGateOptions = Core & {
+  readonly https: HttpsPorts | null
+  readonly balancer: BalancerService
+  readonly certificates: CertificateService
+}
 
 type Impairment = { readonly kind: 'not-ready' | 'expired' | 'no-primary'; readonly reason: string }
 
@@ -21,7 +26,7 @@ type Impairment = { readonly kind: 'not-ready' | 'expired' | 'no-primary'; reado
  * another node serves better, so the best remaining nodes always stay open.
  */
 export function createPortGate(options: PortGateOptions) {
-  const { clock, draining, https, logger, members, selfId } = options
+  const { balancer, clock, draining, https, logger, members, selfId } = options
   /** Emits after each check, a few times a second. */
   const checked = new Emitter()
   let arePortsOpen = false
@@ -63,8 +68,12 @@ export function createPortGate(options: PortGateOptions) {
       repeatingTask(options, pollIntervalMs, check, 'checking the public ports failed')
     },
 
-    /** Returns whether another member is alive and not draining. */
-    hasPeerInService: (): boolean =>
+    /**
+     * Returns whether a stopping node should close its ports at once, because another member is in service.
+     * With a delegation it must not: a resolver may have cached an answer that has only this host.
+     */
+    mayCloseAtOnce: (): boolean =>
+      balancer.listHosts() === null &&
       members.list().some(({ id }) => id !== selfId && draining.acceptsUsers(id)),
   }
 }
@@ -89,7 +98,7 @@ async function hasBetterPeer(
   https: HttpsPorts,
   { kind }: Impairment,
 ): Promise<boolean> {
-  const { draining, members, selfId } = options
+  const { balancer, draining, members, selfId } = options
   const peers = members.list().filter(({ id }) => id !== selfId)
   if (peers.length === 0) return false
   if (
@@ -100,11 +109,11 @@ async function hasBetterPeer(
     )
   )
     return true
-  const addresses = await https.resolve(https.name)
+  const addresses = balancer.listHosts() ?? (await https.resolve(https.name))
   // If the domain doesn't resolve, use the hosts of the members' peer addresses. The fault that cut this
   // node off may also have broken its DNS.
   const hosts = addresses.length > 0 ? addresses : peers.map(({ p2p }) => p2p.replace(/^\[|\]?:\d+$/g, ''))
-  const orders = kind === 'no-primary'
-  const names = await Promise.all(hosts.map((host) => https.findReadyNode(host, { orders })))
-  return peers.some(({ node }) => names.includes(node))
+  const wanted = kind === 'no-primary' ? ['takes-orders'] : ['takes-orders', 'ready']
+  const results = await Promise.all(hosts.map((host) => https.probe(host)))
+  return peers.some(({ node }) => results.some((one) => one?.node === node && wanted.includes(one.state)))
 }

@@ -1,3 +1,5 @@
+import type { ProbeResult } from '#node/ops/balancer/port.ts'
+
 /** A certificate chain and its private key, both as PEM, with the leaf's validity in Unix milliseconds. */
 export type Certificate = {
   readonly chain: string
@@ -77,9 +79,6 @@ export type HttpsPorts = {
   resolve(name: string): Promise<readonly string[]>
   /** Requests an HTTP-01 challenge from one address. Returns the body, or null on failure. */
   fetchChallenge(address: string, token: string): Promise<string | null>
-  /**
-   * Returns the name of the node that passes `/readyz` over HTTPS at `host`, or null. With `orders`, it
-   * requests `/readyz?orders`, which also requires that the node can take orders.
-   */
-  findReadyNode(host: string, options: { readonly orders: boolean }): Promise<string | null>
+  /** Connects to a host as a shopper would. Returns null if no node responds. */
+  probe(host: string): Promise<ProbeResult | null>
 }

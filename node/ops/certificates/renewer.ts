@@ -1,5 +1,6 @@
 import type { Core } from '#node/core/core.ts'
 import { formatInstant } from '#node/core/log/outcome.ts'
+import type { BalancerService } from '#node/ops/balancer/balancer.ts'
 import type { SettingsService } from '#node/shop/settings/settings.ts'
 import type { Semaphore } from '#util/concurrency.ts'
 import { formatDuration } from '#util/durations.ts'
@@ -48,6 +49,7 @@ const errorLengthMax = 500
 const selfCheckToken = 'souk-self-check-of-this-address'
 
 type RenewerOptions = Core & {
+  readonly balancer: BalancerService
   readonly settings: SettingsService
   readonly https: HttpsPorts
   readonly acme: AcmeClient
@@ -234,11 +236,12 @@ export class Renewer {
 
   /**
    * Checks how many of the name's addresses answer an HTTP-01 challenge. Returns null if some don't answer
-   * and the count has just changed, as while a host is starting.
+   * and the count has just changed, as while a host is starting, or if the name is not answered yet.
    */
   async #measureReach(thumbprint: string): Promise<Reach | null> {
-    const { https, name, members, draining, clock } = this.#options
-    const addresses = await https.resolve(name)
+    const { balancer, https, name, members, draining, clock } = this.#options
+    if (balancer.isStarting) return null
+    const addresses = balancer.resolve(name) ?? (await https.resolve(name))
     const bodies = await Promise.all(
       addresses.map((address) => https.fetchChallenge(address, selfCheckToken)),
     )

@@ -1,5 +1,6 @@
 import { defineModule } from '#node/core/module.ts'
 import { backupModule } from '#node/ops/backup/module.ts'
+import { balancerModule } from '#node/ops/balancer/module.ts'
 import { certificatesModule } from '#node/ops/certificates/module.ts'
 import { ordersModule } from '#node/shop/orders/module.ts'
 import { createEventMonitor } from './event-monitor.ts'
@@ -30,7 +31,7 @@ import { findUnfinishedRemoval } from './unfinished-removal.ts'
 /** What operators see of the cluster: its status and health, recent events, and the last hour of stats. */
 export const monitoringModule = defineModule({
   name: 'monitoring',
-  needs: [ordersModule, backupModule, certificatesModule],
+  needs: [ordersModule, backupModule, balancerModule, certificatesModule],
   local: { tables: [], meta: ['disk_samples'] },
   localRows: ({ meta }): DiskRows => ({
     diskSamples: {
@@ -41,14 +42,22 @@ export const monitoringModule = defineModule({
   fields: [reportHeartbeat, statsHeartbeat, troublesHeartbeat],
   rpcs: [clusterEventsRpc, troublesRpc],
   counters: { terms_won_total: 'Times that this node became primary.' },
-  create: (core, { backupDamage, backupDirectory, bucketPeers, certificates }, ports: MonitoringPorts) => {
+  create: (core, services, ports: MonitoringPorts) => {
+    const { backupDamage, backupDirectory, balancer, bucketPeers, certificates } = services
     provideSelfReport(core)
     watchDisk(core)
     watchClock(core, ports)
     watchDivergences(core)
     core.troubles.add(() => findSlowNodes(core))
     core.troubles.addLocal(() => findUnfinishedRemoval(core))
-    const cluster = createClusterApi({ ...core, backupDamage, backupDirectory, bucketPeers, certificates })
+    const cluster = createClusterApi({
+      ...core,
+      backupDamage,
+      backupDirectory,
+      balancer,
+      bucketPeers,
+      certificates,
+    })
     core.metrics.collect(statusCollector(cluster))
     const clusterEvents = createClusterEvents(core)
     const statsHistory = new StatsHistory(core)

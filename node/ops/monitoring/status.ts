@@ -8,6 +8,7 @@ import { formatInstant } from '#node/core/log/outcome.ts'
 import type { DirectoryMonitor } from '#node/ops/backup/bucket/directory.ts'
 import type { BucketPeers } from '#node/ops/backup/bucket/peers.ts'
 import type { BackupDamage } from '#node/ops/backup/damage.ts'
+import type { BalancerService } from '#node/ops/balancer/balancer.ts'
 import type { CertificateService } from '#node/ops/certificates/certificates.ts'
 import { cartsHeartbeat } from '#node/shop/carts/messages.ts'
 import type { OrderTable } from '#node/shop/orders/orders-table.ts'
@@ -38,6 +39,7 @@ export type ClusterView = ReturnType<typeof readView>
 type StatusOptions = Core<{ readonly orders: OrderTable }> & {
   readonly backupDirectory: Pick<DirectoryMonitor, 'listUnshared'>
   readonly backupDamage: Pick<BackupDamage, 'latest'>
+  readonly balancer: Pick<BalancerService, 'status'>
   readonly certificates: CertificateService
   readonly bucketPeers: Pick<BucketPeers, 'status' | 'listAbandoned'>
 }
@@ -103,6 +105,7 @@ function readView(options: StatusOptions) {
     isCopy: options.fence.isCopy(),
     certificate: certificates.status(),
     aliases: certificates.listAliases(),
+    dns: options.balancer.status(),
     commitIndex: raftDriver.raft.commitIndex,
     appliedIndex: raftDriver.appliedIndex,
     catalog: shop.versions.current(),

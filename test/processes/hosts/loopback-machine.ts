@@ -24,6 +24,8 @@ export class LoopbackMachine implements Machine {
   readonly addresses = []
   readonly owner = userInfo()
   readonly resolve: Machine['resolve']
+  findCname: Machine['findCname'] = async () => null
+  readDelegation: Machine['readDelegation'] = async () => null
   readonly reports: string[] = []
   starts = 0
   /** The node exits at its start if it has this variable. */

@@ -132,8 +132,8 @@ export class Host {
   /** `--alert-after`, from the next start on. */
   alertAfterMs = 300_000
   heartbeatUrl: string | null = null
-  /** The ports for payments, HTTPS, shared settings and extensions, from the next start on. */
-  ports: Pick<NodeOptions, 'gatewayPorts' | 'https' | 'readSharedSettings' | 'extensionCode'> = {}
+  /** The ports for payments, HTTPS, DNS, shared settings and extensions, from the next start on. */
+  ports: Pick<NodeOptions, 'gatewayPorts' | 'https' | 'dns' | 'readSharedSettings' | 'extensionCode'> = {}
   /** The modules that it runs, from the next start on. */
   application = application
   /** `--machine-id`, from the next start on. */

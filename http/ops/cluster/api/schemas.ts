@@ -127,6 +127,29 @@ export const upgradeResponse = responseObject('Upgrade', {
   sentence: z.string().nullable().openapi({ example: 'The shop runs Souk 1.0.0 on every node.' }),
 })
 
+const dnsSchema = z.object({
+  zone: z.string().describe('The delegated name').openapi({ example: 'nodes.shop.example' }),
+  names: z.array(z.string()).describe('The shop’s names that lead to the delegated name'),
+  hosts: z.array(
+    z.object({
+      address: z.string(),
+      node: z.string().nullable().describe('Null if no member is known to be at the address'),
+      isNameServer: z.boolean(),
+      isGivenOut: z.boolean(),
+    }),
+  ),
+  formerHosts: z
+    .array(
+      z.object({
+        address: z.string(),
+        node: z.string(),
+        names: z.array(z.string()).describe('The names that still have a record with the address'),
+        expiresAt: timeField.nullable().describe('When the deleted records expire. Null while one exists'),
+      }),
+    )
+    .describe('The addresses of removed members that must not be given up yet'),
+})
+
 /** The response schema of `GET /api/cluster`. */
 export const clusterResponse = responseObject('Cluster', {
   node: z.string(),
@@ -146,6 +169,7 @@ export const clusterResponse = responseObject('Cluster', {
   aliases: z
     .array(certificateSchema)
     .describe('The certificates that this node orders for `--alias` and `--admin-url`'),
+  dns: dnsSchema.nullable().describe('What this node answers for `--dns-zone`. Null without that flag'),
   commitIndex: z.int(),
   appliedIndex: z.int(),
   catalog: z.object({ version: z.int(), digest: z.string() }),

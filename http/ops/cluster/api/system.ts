@@ -55,7 +55,7 @@ export const systemRoutes = [
       if (!ready && isBrief) throw new SoukError('behind', 'not ready')
       if (!ready) throw new SoukError('behind', `not ready: ${reason}`, isRemoved ? { removed: true } : {})
       if (query.orders !== undefined) {
-        const { state, sentence } = shop.node.cluster.view().condition
+        const { state, sentence } = shop.node.cluster.health()
         if (state === 'waiting') throw new SoukError('no-primary', isBrief ? 'Orders are waiting.' : sentence)
       }
       return { status: 'ready' }

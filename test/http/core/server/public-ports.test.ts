@@ -250,7 +250,7 @@ describe('connections at --https', needs(program('openssl')), () => {
 
   test('a stopping node closes both public ports at once if another node serves, and finishes its open requests', async () => {
     const { app, open, port } = await start({ nodes: 3 })
-    await until('another node is in service', () => app.node.portGate.hasPeerInService())
+    await until('another node is in service', () => app.node.portGate.mayCloseAtOnce())
     const socket = open(true)
     // The response to the first request shows that the node has read the beginning of the second.
     socket.write('HEAD /healthz HTTP/1.1\r\nHost: shop.test\r\n\r\nGET /healthz HTTP/1.1\r\n')

@@ -81,6 +81,8 @@ export function createRestorePorts() {
 export { readReloadableConfig } from './lifecycle/config-files.ts'
 export { requestEnrollment } from '#node/core/network/enrollment.ts'
 export { findDirectoryRefusal, peekClusterId, peekStaleReason } from '#node/core/state/storage.ts'
+export { listPublicAddresses } from '#node/ops/balancer/choose.ts'
+export { nameServersWanted } from '#node/ops/balancer/port.ts'
 export { isBackupFile } from './backup/backup-source.ts'
 export { checkBucket } from './backup/backup-target.ts'
 export { discardHistory } from './backup/discard.ts'

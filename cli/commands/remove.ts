@@ -5,7 +5,6 @@ import { waitForHandOff, removeMember, retryWhileReplicating } from '#cli/member
 import { Progress } from '#cli/terminal.ts'
 import { startTimeoutMs, waitUntil } from '#cli/wait.ts'
 import type { DnsStatus } from '#node/ops/balancer/balancer.ts'
-import { describeFormerHost } from '#node/ops/balancer/describe.ts'
 import type { ClusterView } from '#node/ops/monitoring/status.ts'
 
 /**
@@ -14,7 +13,7 @@ import type { ClusterView } from '#node/ops/monitoring/status.ts'
  */
 function adviseOnAddresses(node: string, before: DnsStatus, after: ClusterView | null): string[] {
   const former = after?.dns?.formerHosts.filter((host) => host.node === node) ?? []
-  if (former.length > 0) return former.map(describeFormerHost)
+  if (former.length > 0) return former.map(({ sentence }) => sentence)
   // A name server without a known owner may be the removed host, if that died before this node saw it.
   const isKnown =
     after?.dns &&

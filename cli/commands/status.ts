@@ -4,7 +4,6 @@ import { CliError } from '#cli/errors.ts'
 import { readDataDirectory } from '#cli/host/settings-file.ts'
 import { formatTable } from '#cli/terminal.ts'
 import { waitWithProgress } from '#cli/wait.ts'
-import { describeDns } from '#node/ops/balancer/describe.ts'
 import type { ClusterView, MemberStatus } from '#node/ops/monitoring/status.ts'
 import { formatDuration } from '#util/durations.ts'
 import { isTroubleKind, troubleKinds } from '#util/trouble-kinds.ts'
@@ -126,7 +125,7 @@ export const command = defineCommand({
       view.isCopy && 'This shop is a copy: it sends nothing, takes no online payments and writes no backups.',
       view.upgrade.sentence,
       ...[view.certificate, ...view.aliases].map(formatCertificate),
-      ...describeDns(view.dns ?? null),
+      ...(view.dns ? [view.dns, ...view.dns.formerHosts] : []).map(({ sentence }) => sentence),
       formatBackup(view),
     ]
     const text = lines.filter(Boolean).join('\n')

@@ -1,7 +1,6 @@
 import { isIPv6 } from 'node:net'
 import type { CommandResult } from '#cli/command.ts'
 import { CliError } from '#cli/errors.ts'
-import { nameServersWanted } from '#node/ops/balancer/port.ts'
 import { splitHostPort } from '#server/flags/flag-values.ts'
 import {
   createEnrollmentClient,
@@ -11,7 +10,7 @@ import {
   type JoinToken,
 } from '#server/hosts/enrollment.ts'
 import { isShared } from '#server/hosts/host-settings.ts'
-import { requestEnrollment } from '#server/offline.ts'
+import { nameServersWanted, requestEnrollment } from '#server/offline.ts'
 import { formatCount } from '#util/format-count.ts'
 import { reconfigure } from './configure.ts'
 import type { HostCall } from './flags.ts'

@@ -20,7 +20,7 @@ export type ShopNames = {
   /** The addresses of the zone's name servers. */
   readonly delegated: readonly string[]
   /** Returns a name's addresses. For a name that leads to the zone, these are all of `delegated`. */
-  resolve(name: string): Promise<readonly string[]>
+  readonly resolve: (name: string) => Promise<readonly string[]>
 }
 
 const toBare = (domain: string): string => domain.replace(/^www\./, '')

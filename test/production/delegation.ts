@@ -320,7 +320,7 @@ await optional('A running shop goes back to fixed records, and delegates again',
   assert.doesNotMatch(await b.run('ss -Hltnu'), /:53 /)
   await follow(a, delegationHeadings.begin)
   await publishRecords(records)
-  await waitForStatus(b, /leads to \S+ \(a\), \S+ \(b\) and \S+ \(c\)\.\n(?!No name)/)
+  await waitForStatus(b, /leads to \S+ \(a\), \S+ \(b\) and \S+ \(c\)\.\n/)
 })
 
 await optional('The address of a removed name server is kept until its records have expired', async () => {

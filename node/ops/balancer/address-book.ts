@@ -1,10 +1,9 @@
 import { isDeepStrictEqual } from 'node:util'
 import { pickBy } from 'es-toolkit/object'
 import type { Core } from '#node/core/core.ts'
-import { parseAddress } from '#node/core/network/address.ts'
 import { isDiskFull } from '#node/core/sqlite/disk-full.ts'
 import type { MemberId } from '#util/ids.ts'
-import { listPublicAddresses } from './choose.ts'
+import { getPeerHost, listPublicAddresses } from './choose.ts'
 import type { AddressRecord, Delegation } from './port.ts'
 
 /** The member at an address. The id tells it from a later member with the same name. */
@@ -66,10 +65,7 @@ export class AddressBook {
   /** Returns the public addresses of all hosts. A member without capacity serves no shoppers. */
   list(): string[] {
     const serving = this.#core.members.list().filter(({ capacity }) => capacity > 0)
-    return listPublicAddresses(
-      this.listDelegated(),
-      serving.map(({ p2p }) => parseAddress(p2p).host),
-    )
+    return listPublicAddresses(this.listDelegated(), serving.map(getPeerHost))
   }
 
   /** Returns the member at an address, or null if none is known or the member was removed. */
@@ -113,7 +109,7 @@ export class AddressBook {
    */
   setOwners(sightings: readonly { readonly address: string; readonly node: string }[]): void {
     const { members } = this.#core
-    const peers = members.list().map(({ p2p, node }) => ({ address: parseAddress(p2p).host, node }))
+    const peers = members.list().map((member) => ({ address: getPeerHost(member), node: member.node }))
     const owners = { ...this.#stored.owners }
     for (const { address, node } of [...peers, ...sightings]) {
       const member = members.list().find((one) => one.node === node)

@@ -4,6 +4,7 @@ import { every, repeatingTask } from '#util/timing.ts'
 import { AddressBook, type AddressRows } from './address-book.ts'
 import { chooseAddresses, type Sighting } from './choose.ts'
 import { DelegationMonitor } from './delegation-monitor.ts'
+import { describeAnswer, describeFormerHost } from './describe.ts'
 import { sightingsHeartbeat } from './messages.ts'
 import type { DnsPorts, ZoneAnswer } from './port.ts'
 import { Prober } from './prober.ts'
@@ -101,20 +102,19 @@ export class BalancerService {
     const { dns, book } = parts
     const given = this.answer()?.addresses ?? []
     const delegated = book.listDelegated()
-    return {
-      zone: dns.zone,
-      names: book.delegation?.balancedNames ?? [],
-      hosts: book.list().map((address) => ({
-        address,
-        node: book.findMember(address)?.node ?? null,
-        isNameServer: delegated.includes(address),
-        isGivenOut: given.includes(address),
-      })),
-      formerHosts: book.listFormerHosts().map(({ expiresAtMs, ...host }) => ({
-        ...host,
-        expiresAt: expiresAtMs === null ? null : formatInstant(expiresAtMs),
-      })),
-    }
+    const names = book.delegation?.balancedNames ?? []
+    const hosts = book.list().map((address) => ({
+      address,
+      node: book.findMember(address)?.node ?? null,
+      isNameServer: delegated.includes(address),
+      isGivenOut: given.includes(address),
+    }))
+    const formerHosts = book.listFormerHosts().map((former) => {
+      const { expiresAtMs, ...host } = former
+      const expiresAt = expiresAtMs === null ? null : formatInstant(expiresAtMs)
+      return { ...host, expiresAt, sentence: describeFormerHost(former) }
+    })
+    return { zone: dns.zone, names, hosts, formerHosts, sentence: describeAnswer(dns.zone, hosts, names) }
   }
 
   #readPeerSightings(): Map<string, readonly Sighting[]> {

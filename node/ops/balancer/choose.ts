@@ -1,6 +1,5 @@
 /** Decides which addresses a node gives out. The functions are pure. */
 
-import { isIP } from 'node:net'
 import ipaddr from 'ipaddr.js'
 import { addressesMax, hostStates, type ProbeResult, type ZoneAnswer } from './port.ts'
 
@@ -49,6 +48,11 @@ export function chooseAddresses(view: HostsView): Pick<ZoneAnswer, 'addresses' |
   return { addresses: best.length > 0 ? best : addresses, isUncertain }
 }
 
+/** Returns the host of a member's peer address, without the port and the brackets of IPv6. */
+export function getPeerHost({ p2p }: { readonly p2p: string }): string {
+  return p2p.replace(/^\[|\]?:\d+$/g, '')
+}
+
 /**
  * Returns the public addresses of the hosts: those of the name servers, and those of further members.
  *
@@ -58,7 +62,9 @@ export function chooseAddresses(view: HostsView): Pick<ZoneAnswer, 'addresses' |
  */
 export function listPublicAddresses(delegated: readonly string[], peerHosts: readonly string[]): string[] {
   const toRange = (address: string): string => ipaddr.parse(address).range()
-  const peerAddresses = peerHosts.filter((host) => isIP(host) !== 0)
+  const peerAddresses = peerHosts.filter(
+    (host) => ipaddr.IPv4.isValidFourPartDecimal(host) || ipaddr.IPv6.isValid(host),
+  )
   const ranges = peerAddresses.filter((address) => delegated.includes(address)).map(toRange)
   const further = peerAddresses.filter((address) => ranges.includes(toRange(address)))
   return [...new Set([...delegated, ...further])].slice(0, addressesMax)

@@ -1,10 +1,14 @@
 /** The sentences about the balancer in the console and in the `souk` command. */
 
+import { formatInstant } from '#node/core/log/outcome.ts'
+import { minuteMs } from '#util/durations.ts'
 import { formatList } from '#util/format-list.ts'
-import type { DnsStatus } from './balancer.ts'
+import type { FormerHost } from './address-book.ts'
 
-/** Says which addresses are given out, and which hosts are left out. */
-function describeAnswer({ zone, hosts }: DnsStatus): string {
+type Host = { readonly address: string; readonly node: string | null; readonly isGivenOut: boolean }
+
+/** Says which addresses are given out, and which are left out. `names` are those that lead to the zone. */
+export function describeAnswer(zone: string, hosts: readonly Host[], names: readonly string[]): string {
   const format = (isGivenOut: boolean): string =>
     formatList(
       hosts
@@ -14,35 +18,21 @@ function describeAnswer({ zone, hosts }: DnsStatus): string {
     )
   if (!hosts.some(({ isGivenOut }) => isGivenOut)) return `This node does not answer for ${zone} yet.`
   const leftOut = hosts.every(({ isGivenOut }) => isGivenOut) ? '' : ` It leaves out ${format(false)}.`
-  return `${zone} leads to ${format(true)}.${leftOut}`
+  const unused = names.length > 0 ? '' : ' No name of the shop is a CNAME of it.'
+  return `${zone} leads to ${format(true)}.${leftOut}${unused}`
 }
 
 /** Says for how long the operator must keep the address of a removed host. */
-export function describeFormerHost({
-  address,
-  node,
-  names,
-  expiresAt,
-}: DnsStatus['formerHosts'][number]): string {
-  if (expiresAt === null)
+export function describeFormerHost({ address, node, names, expiresAtMs }: FormerHost): string {
+  const keep = `Keep the address ${address} of ${node}`
+  if (expiresAtMs === null)
     return (
-      `Keep the address ${address} of ${node} for now, because whoever gets it could answer for the shop. ` +
-      `Delete it from the records of ${formatList(names, 'and')}; then \`souk status\` says how long to wait.`
+      `${keep} for now, because whoever gets it could answer for the shop. Delete it from the records of ` +
+      `${formatList(names, 'and')}; then \`souk status\` on another host says how long to wait.`
     )
   // Round up, so that the address is not given up a few seconds early.
-  const until = new Date(Date.parse(expiresAt) + 60_000).toISOString().slice(0, 16).replace('T', ' ')
-  return `Keep the address ${address} of ${node} until ${until} UTC. Resolvers may use its deleted records until then.`
-}
-
-/** Returns all sentences about the balancer, which are none for a shop with fixed records. */
-export function describeDns(dns: DnsStatus | null): string[] {
-  if (dns === null) return []
-  const isUnused = dns.hosts.length > 0 && dns.names.length === 0
-  return [
-    describeAnswer(dns),
-    ...(isUnused
-      ? [`No name of the shop is a CNAME of ${dns.zone}. Only an ALIAS record can lead to it now.`]
-      : []),
-    ...dns.formerHosts.map(describeFormerHost),
-  ]
+  const until = formatInstant(expiresAtMs + minuteMs)
+    .slice(0, 16)
+    .replace('T', ' ')
+  return `${keep} until ${until} UTC. Resolvers may use its deleted records until then.`
 }

@@ -52,7 +52,7 @@ export type DnsPorts = {
   /** Asks the parent zone's name servers. Returns null if they can't be asked. */
   readDelegation(): Promise<Delegation | null>
   /** Connects to a public address as a shopper would. Returns null if no node responds. */
-  probe(address: string): Promise<ProbeResult | null>
+  readonly probe: (address: string) => Promise<ProbeResult | null>
   /** Returns whether a name server for the zone responds at an address, over both UDP and TCP. */
   hasNameServer(address: string): Promise<boolean>
 }

@@ -1,5 +1,6 @@
 import type { Core } from '#node/core/core.ts'
 import type { BalancerService } from '#node/ops/balancer/balancer.ts'
+import { getPeerHost } from '#node/ops/balancer/choose.ts'
 import { Emitter } from '#util/emitter.ts'
 import { repeatingTask } from '#util/timing.ts'
 import type { CertificateService } from './certificates.ts'
@@ -112,7 +113,7 @@ async function hasBetterPeer(
   const addresses = balancer.listHosts() ?? (await https.resolve(https.name))
   // If the domain doesn't resolve, use the hosts of the members' peer addresses. The fault that cut this
   // node off may also have broken its DNS.
-  const hosts = addresses.length > 0 ? addresses : peers.map(({ p2p }) => p2p.replace(/^\[|\]?:\d+$/g, ''))
+  const hosts = addresses.length > 0 ? addresses : peers.map(getPeerHost)
   const wanted = kind === 'no-primary' ? ['takes-orders'] : ['takes-orders', 'ready']
   const results = await Promise.all(hosts.map((host) => https.probe(host)))
   return peers.some(({ node }) => results.some((one) => one?.node === node && wanted.includes(one.state)))

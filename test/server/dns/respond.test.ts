@@ -120,7 +120,7 @@ describe('the size of a response', () => {
   })
 })
 
-test('a damaged query never throws, is never amplified past the rate limit, and a response gets no response', () => {
+test('a damaged query never throws, is never amplified past the rate limit, and a response gets no response', async () => {
   const valid = toQuery(zone.zone, 'A', {
     additionals: [{ ...edns, options: [{ code: 8, ip: '192.0.2.0', sourcePrefixLength: 24 }] }],
   })
@@ -133,7 +133,7 @@ test('a damaged query never throws, is never amplified past the rate limit, and 
       return message.subarray(0, length)
     })
   const noise = fc.uint8Array({ maxLength: 80 }).map((bytes) => Buffer.from(bytes))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof({ arbitrary: damaged, weight: 9 }, { arbitrary: noise, weight: 1 }), (message) => {
       const response = respond(message, zone, 'udp')
       expect(response === null).toBe(message.length < 12 || message[2]! >= 0x80)

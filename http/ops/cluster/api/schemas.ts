@@ -145,9 +145,11 @@ const dnsSchema = z.object({
         node: z.string(),
         names: z.array(z.string()).describe('The names that still have a record with the address'),
         expiresAt: timeField.nullable().describe('When the deleted records expire. Null while one exists'),
+        sentence: z.string(),
       }),
     )
     .describe('The addresses of removed members that must not be given up yet'),
+  sentence: z.string().openapi({ example: 'nodes.shop.example leads to 192.0.2.1 (a).' }),
 })
 
 /** The response schema of `GET /api/cluster`. */

@@ -5,7 +5,6 @@ import { defineAsset } from '#http/core/ui/assets/sources.ts'
 import { descriptionList, paragraph, strongText, textLink, smallText } from '#http/core/ui/components.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { remedyHtml } from '#http/core/ui/manual-links.ts'
-import { describeDns } from '#node/ops/balancer/describe.ts'
 import type { ClusterEvent } from '#node/ops/monitoring/event.ts'
 import { neverSeenMs, type ClusterView, type MemberStatus } from '#node/ops/monitoring/status.ts'
 import { formatDuration } from '#util/durations.ts'
@@ -221,7 +220,7 @@ function detailsHtml(view: ClusterView): Html {
     Replication: describeReplication(view),
     Backup: describeBackup(view),
     ...(upgrade.sentence !== null && { Release: upgrade.sentence }),
-    ...(view.dns && { DNS: describeDns(view.dns).join(' ') }),
+    ...(view.dns && { DNS: [view.dns, ...view.dns.formerHosts].map(({ sentence }) => sentence).join(' ') }),
     ...(certificate && { 'Certificate expires': certificate.expiresAt?.slice(0, 10) ?? 'none yet' }),
   })
 }

@@ -1,5 +1,4 @@
 import { describe, expect, test } from 'vitest'
-import { describeDns } from '#node/ops/balancer/describe.ts'
 import { startCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
 import { SimulatedDomain } from '#test/fixtures/simulated-domain.ts'
 import { SimulatedZone, startDelegated } from '#test/fixtures/simulated-zone.ts'
@@ -136,7 +135,7 @@ describe('the check of the delegation', () => {
     const { cluster, zone } = await startDelegated()
     cluster.mayLog = /this node was removed/
     const first = cluster.host('n1')
-    const readAdvice = () => describeDns(first.api.balancer.status()).slice(1).join()
+    const readAdvice = () => first.api.balancer.status()?.formerHosts[0]?.sentence ?? ''
     await cluster.run(first.api.cluster.removeMember(cluster.host('n3').name, true))
     expect(readAdvice()).toMatch(/^Keep the address 192\.0\.2\.3 of n3 for now.*records of n3\.shop\.test;/)
     expect(await readTroubles(cluster)).toEqual([

@@ -175,8 +175,14 @@ export class Preflight {
 
   /** Checks that no name of the shop still leads to a zone for which the hosts will stop answering. */
   async checkFormerZone(zone: string): Promise<void> {
-    const names = (await this.#machine.readDelegation(zone, listNames(this.#settings)))?.balancedNames
-    if (names === undefined) this.fail('dns', `the parent zone of ${zone} does not answer.`)
+    const all = listNames(this.#settings)
+    const delegation = await this.#machine.readDelegation(zone, all)
+    // Ask a resolver too, which keeps a deleted CNAME for its time to live, as those of the visitors do.
+    const cached = await Promise.all(all.map((name) => this.#machine.findCname(name)))
+    const names = all.filter(
+      (name, index) => delegation?.balancedNames.includes(name) || cached[index] === zone,
+    )
+    if (delegation === null) this.fail('dns', `the parent zone of ${zone} does not answer.`)
     else if (names.length > 0)
       this.fail(
         'dns',

@@ -23,10 +23,11 @@ export const nameServerLimits = {
   delayedResponses: 2_000,
 }
 /**
- * How long an uncertain answer is held back. Resolvers then prefer the name servers that answer at once, but
- * still hear the last survivor before they give up.
+ * How long an uncertain answer is held back, so that resolvers prefer the name servers that answer at once.
+ * A longer delay makes lookups at the last survivor fail. Unbound then takes the survivor for as slow as the
+ * dead hosts, and retries those for up to 11 seconds with a delay of 600 ms, but for 5 seconds with this one.
  */
-export const uncertainDelayMs = 600
+export const uncertainDelayMs = 200
 
 function toNetwork(address: string): string {
   if (!address.includes(':')) return address.slice(0, address.lastIndexOf('.'))

@@ -50,7 +50,8 @@ const { step, follow, countPassed } = createSteps(hosts, {
 const optional = (title: string, task: () => Promise<void>) =>
   new RegExp(options.only).test(title) ? step(title, task) : Promise.resolve()
 const addresses = Object.fromEntries(hosts.map(({ address }, index) => [`192.0.2.${index + 1}`, address]))
-const records = readBlocks('Create the DNS records', addresses, 'text')
+/** The guide's records. The aliases live for only 5 seconds, so that the test can soon replace them. */
+const records = readBlocks('Create the DNS records', { ...addresses, CNAME: '5 CNAME' }, 'text')
 const dig = (host: Host, query: string) => sh(`dig +norecurse +tries=1 @${host.address} ${query}`)
 const readStatus = (host: Host) => host.run('souk status || true')
 const waitForStatus = (host: Host, pattern: RegExp) =>
@@ -243,7 +244,7 @@ await optional('A certificate is renewed while a host is silent', async () => {
 await optional('The last survivor is heard while two hosts are silent', async () => {
   await Promise.all([a, b].map((host) => host.setPlugged(false)))
   assert((await watchResolvers([a, b], () => sleep(60_000))) <= 1.5 * listedMsMax)
-  assert((await fetch(urls.delegated)).ok)
+  await sh(`curl -fsS -m 5 --cacert root.pem ${urls.delegated}`)
   await Promise.all([a, b].map((host) => host.setPlugged(true)))
   await waitForAll()
 })
@@ -316,6 +317,10 @@ await optional('A running shop goes back to fixed records, and delegates again',
     hosts.map(({ address }) => `${label}.${domain}. 5 A ${address}`),
   )
   await publishRecords([records.replaceAll(/^.*CNAME.*$/gm, ''), ...fixed].join('\n'))
+  await until(
+    'the aliases have expired',
+    async () => (await sh(`dig +short ${name} CNAME admin.${domain} CNAME`)) === '',
+  )
   await follow(a, delegationHeadings.end)
   assert.doesNotMatch(await b.run('ss -Hltnu'), /:53 /)
   await follow(a, delegationHeadings.begin)

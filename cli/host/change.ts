@@ -160,7 +160,10 @@ async function check(host: Host, changes: Changes, options: ChangeOptions, view:
   if (isChanged(/^SOUK_DNS_ZONE$/) && current['SOUK_DNS_ZONE'])
     await preflight.checkFormerZone(current['SOUK_DNS_ZONE'])
   if (isChanged(/^SOUK_(PUBLIC_URL|DNS_ZONE)$/))
-    await preflight.checkDomain(view?.members.map(({ p2p }) => splitHostPort(p2p).host))
+    await preflight.checkDomain(
+      view?.members.map(({ p2p }) => splitHostPort(p2p).host),
+      view?.node,
+    )
   if (isChanged(/^SOUK_ADMIN_URL$/)) await preflight.checkAdminName()
   if (isChanged(/^SOUK_(PUBLIC_URL|ACME_URL|TLS_)/)) await preflight.checkAcme(preview.flags)
   if (isChanged(/^SOUK_(BACKUP_TO|BACKUP_KEY|S3_)/))

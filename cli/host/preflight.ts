@@ -136,15 +136,16 @@ export class Preflight {
   /**
    * Checks that the domain leads to this host. Call it after `holdPorts`. `peerHosts` are the hosts of the
    * members' peer addresses, with this host's. A delegated name can lead to those without a record.
+   * `member` is the name of this host's node, if that is a member.
    */
-  async checkDomain(peerHosts: readonly string[] = []): Promise<DomainAddresses> {
+  async checkDomain(peerHosts: readonly string[] = [], member?: string): Promise<DomainAddresses> {
     const domain = findDomain(this.#settings)
     if (domain === null) return { own: [], others: [] }
     const { zone, delegation, delegated, resolve } = await this.lookUpNames()
     const found = await resolve(domain)
     const balanced = listPublicAddresses(delegated, peerHosts)
     const all = [...new Set([...balanced, ...found])].toSorted(ascending((one) => Number(isIPv6(one))))
-    const isOwn = await Promise.all(all.map((address) => this.#isOwn(address)))
+    const isOwn = await Promise.all(all.map((address) => this.#isOwn(address, member)))
     const own = all.filter((_, index) => isOwn[index])
     const host = { node: this.#settings['SOUK_NAME'] || this.#machine.hostName, addresses: own }
     const behindNat = 'behind NAT, also forward ports 80 and 443'
@@ -203,7 +204,7 @@ export class Preflight {
       this.fail('dns', `${name} has no public address. Give it the records of the shop’s domain.`)
   }
 
-  async #isOwn(address: string): Promise<boolean> {
+  async #isOwn(address: string, member: string | undefined): Promise<boolean> {
     if (this.#machine.addresses.includes(address)) return true
     // Accept the address if it is the configured `--p2p-public`. Some NATs don't let the request below through.
     for (const settings of [this.#settings, this.#machine.readRunningSettings()])
@@ -214,11 +215,8 @@ export class Preflight {
     const url = `http://${withPortOf(address, listener)}/`
     const headers = (await tryFetch(url, { method: 'HEAD', redirect: 'manual', timeoutMs: probeTimeoutMs }))
       ?.headers
-    const runningNode = this.#machine.readRunningSettings()?.['SOUK_NAME']
-    return (
-      headers?.get('souk-preflight') === this.#nonce ||
-      (!!runningNode && headers?.get('souk-node') === runningNode)
-    )
+    if (headers === undefined) return false
+    return headers.get('souk-preflight') === this.#nonce || headers.get('souk-node') === member
   }
 
   /**

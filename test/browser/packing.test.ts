@@ -16,6 +16,8 @@ const barcodes = {
   'TEE-Y': '4006381333931',
   'TEE-Z': '4006381333931',
   CAP: null,
+  'CAP-Y': null,
+  SOAP: '012345000065',
 }
 
 describe('a scanner', needs(chromium), () => {
@@ -101,7 +103,7 @@ describe('a scanner', needs(chromium), () => {
     expect((await next.read())['shipment']?.['tracking']).toBeUndefined()
     expect(await page.locator('#scan-status').innerText()).toContain(`${next.number} is done`)
     await leave(page, page.keyboard.type(`${next.number}\n`))
-    expect(await page.locator('.refused').innerText()).toContain('Don’t pack this order')
+    expect(await page.locator('.refused').innerText()).toContain('It has left already')
     expect(errors.filter((error) => !/status of 400|navigator.vibrate/.test(error))).toEqual([])
   })
 
@@ -138,5 +140,73 @@ describe('a scanner', needs(chromium), () => {
     expect(await page.locator('#scan-status').innerText()).toContain('TEE-Z is not to be packed')
     await scanInGerman('TEE-Y')
     expect(await page.locator('#scan-status').innerText()).toContain('All items are packed')
+
+    // Once the scanner is set to German too, its hyphen is the key that has the slash in the US.
+    const scanAsGerman = async (text: string): Promise<void> => {
+      for (const key of text) {
+        const code = { '-': 'Slash', Y: 'KeyZ' }[key] ?? `${/\d/.test(key) ? 'Digit' : 'Key'}${key}`
+        await session.send('Input.dispatchKeyEvent', { type: 'keyDown', key, code, text: key })
+      }
+      await page.keyboard.press('Enter')
+    }
+    await leave(page, page.keyboard.type(`${order.number}\n${order.number}\n`))
+    await page.evaluate("localStorage['souk-scanner'] = 'us'")
+    await leave(page, scanAsGerman((await place({ 'CAP-Y': 1 })).number))
+    await scanAsGerman('CAP-Y')
+    expect(await page.locator('#scan-status').innerText()).toContain('All items are packed')
   })
+
+  test('knows an item by its GS1 code and its UPC-E, and takes neither for a label', async () => {
+    const order = await place({ 'TEE-Y': 1, SOAP: 1 })
+    const { page } = await enter()
+    await leave(page, page.keyboard.type(`${order.number}\n`))
+    expect(await scan(page, '01040063813339311728033110AB12')).toContain('✓')
+    expect(await scan(page, '01234565')).toContain('All items are packed')
+    await scan(page, order.number)
+    expect(await scan(page, '01040063813339311728033110AB12')).toContain('Take the extra unit out')
+    await leave(page, page.keyboard.type(`https://id.gs1.org/01/00${barcodes.MUG}/10/A\n`))
+    expect(await page.locator('.refused').innerText()).toContain('is an item, and no label')
+    expect(await order.read()).toMatchObject({ status: 'placed' })
+  })
+
+  test(
+    'packs 20 orders for somebody who keeps clicking into other fields',
+    { timeout: 120_000 },
+    async () => {
+      const { page, errors } = await enter()
+      const others = [
+        '[name=carrier]',
+        '[name=ship-0]',
+        '[name=tracking]',
+        '[name=url]',
+        'form.shipped button',
+      ]
+      let clicks = 0
+      const scanElsewhere = async (code: string): Promise<void> => {
+        await page.locator(others[(clicks += 1) % others.length]!).focus()
+        await page.keyboard.type(`${code}\n`)
+      }
+      const status = page.locator('#scan-status')
+      for (let at = 10; at < 30; at += 1) {
+        const order = await place({ MUG: 2, CAP: 1 })
+        await Promise.all([page.waitForEvent('load'), page.keyboard.type(`${order.number}\n`)])
+        await scanElsewhere(barcodes.MUG)
+        await scanElsewhere('UNKNOWN-1')
+        expect(await status.innerText()).toBe('UNKNOWN-1 is not to be packed for this order.')
+        // A person types a quantity, and scans the next item without leaving the field.
+        await page.getByLabel('Quantity of Goods – CAP').fill('1')
+        await page.keyboard.type(`${barcodes.MUG}\n`)
+        expect(await status.innerText()).toContain('All items are packed')
+        await page.fill('[name=carrier]', '')
+        await page.keyboard.type(`DPD${order.number}\n`)
+        expect(await status.innerText()).toContain('Scan the label')
+        await scanElsewhere('CAP')
+        expect(await order.read()).toMatchObject({ status: 'placed' })
+        await Promise.all([page.waitForEvent('load'), scanElsewhere(`%0010115012345678901${at}101276`)])
+        const shipment = { carrier: 'DPD', tracking: `012345678901${at}` }
+        expect(await order.read()).toMatchObject({ status: 'shipped', shipment })
+      }
+      expect(errors.filter((error) => !/navigator.vibrate/.test(error))).toEqual([])
+    },
+  )
 })

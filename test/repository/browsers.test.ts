@@ -33,7 +33,7 @@ const optionalCss = new Map(
 /** What the scripts may use although an old browser lacks it, and what that browser does instead. */
 const optionalApis = new Map([
   ['http/core/ui/assets/worker.js: keepalive', 'it loads a photo with its page'],
-  ['http/shop/orders/admin/scanner.js: vibrate', 'it refuses a scan only in red and with a buzzer'],
+  ['http/core/ui/scanner/scanner.js: vibrate', 'it refuses a scan only in red and with a buzzer'],
 ])
 
 const files = repositoryFiles().filter((path) => /^(http|features)\//.test(path))

@@ -75,7 +75,7 @@ export const ordersFeature = defineFeature({
       import.meta.resolve('./admin/orders.css'),
       import.meta.resolve('./admin/print.css'),
     ),
-    appendTo('admin.js', import.meta.resolve('./admin/scanner.js')),
+    appendTo('admin.js', import.meta.resolve('./admin/packing.js')),
   ],
   events: orderEvents,
   problemFields: orderProblemFields,

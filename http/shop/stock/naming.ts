@@ -4,6 +4,7 @@ import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import type { AppContext } from '#http/core/context.ts'
 import { pathId } from '#http/core/routes/input.ts'
+import { loadCodes, preferInUse } from '#http/shop/catalog/codes.ts'
 import { skuField, variantField } from '#http/shop/catalog/schemas.ts'
 import type { VariantInfo } from '#node/shop/catalog/queries.ts'
 import { storeIdSchema } from '#node/shop/stock/stores.ts'
@@ -15,7 +16,12 @@ import { withValues, type Message } from '#util/message.ts'
 /** A store in a request. */
 export const storeField = storeIdSchema.optional().describe('The `id` of a store. By default, the main stock')
 /** A barcode in a request. */
-export const barcodeField = text().min(1).max(255).describe('Spaces, hyphens and leading zeros don’t matter')
+export const barcodeField = text()
+  .min(1)
+  .max(255)
+  .describe(
+    'Spaces, hyphens and leading zeros don’t matter. A GS1 code or a UPC-E names the variant with its GTIN',
+  )
 
 /** The fields that name a variant in a row of a request. Check them with `checkOneName`. */
 export const nameFields = {
@@ -36,12 +42,6 @@ const candidatesMax = 20
 
 function fieldError(code: 'not-found' | 'conflict', path: string, message: Message, data = {}): SoukError {
   return new SoukError(code, message, { ...data, errors: [{ path, message }] })
-}
-
-/** Leaves out the variants of archived products, unless there are no others. */
-function preferInUse(all: readonly VariantInfo[]): readonly VariantInfo[] {
-  const inUse = all.filter(({ status }) => status !== 'archived')
-  return inUse.length > 0 ? inUse : all
 }
 
 /** @throws `not-found` with the message `none`, or `conflict` with the message `several` */
@@ -72,9 +72,8 @@ type ListByBarcode = (barcode: string) => readonly VariantInfo[]
  * Returns a function that lists the variants with a barcode. Variants of archived products are listed only if no
  * other variant has the barcode.
  */
-export async function loadBarcodes({ node: { catalog } }: AppContext): Promise<ListByBarcode> {
-  const listIds = await catalog.barcodes.load()
-  return (barcode) => preferInUse(listIds(barcode).flatMap((id) => catalog.variant(id) ?? []))
+export async function loadBarcodes(shop: AppContext): Promise<ListByBarcode> {
+  return (await loadCodes(shop)).byBarcode
 }
 
 function findByBarcode(listByBarcode: ListByBarcode, barcode: string, path: string): VariantInfo {

@@ -1,6 +1,7 @@
 /** Finds variants by their barcodes. */
 
 import { chunk } from 'es-toolkit/array'
+import { normalizeBarcode } from '#util/barcodes.js'
 import type { Clock } from '#util/clock.ts'
 import type { VariantId } from '#util/ids.ts'
 import { yieldToEventLoop } from '#util/timing.ts'
@@ -9,17 +10,6 @@ import type { ProductTable } from './products-table.ts'
 /** How many products one step compares, and how many it reads. Either takes a few milliseconds. */
 const comparedPerStep = 5_000
 const readPerStep = 200
-
-/**
- * Returns the form in which barcodes are compared: without spaces and hyphens, and in uppercase. A code of digits
- * loses its leading zeros, because one scanner reads a UPC with 12 digits, and another with 13.
- */
-function normalizeBarcode(barcode: string): string {
-  return barcode
-    .replaceAll(/^ISBN(?:-1[03](?=[: ]))?:?|[\s\p{Pd}]/giu, '')
-    .replace(/^0+(?=\d{6,}$)/, '')
-    .toUpperCase()
-}
 
 type Barcoded = { readonly variant: VariantId; readonly barcode: string }
 

@@ -4,7 +4,6 @@
  */
 
 import { hash } from 'node:crypto'
-import { sum } from 'es-toolkit/math'
 import type { SharedContext } from '#http/core/context.ts'
 import { getCurrency, nameCurrency } from '#http/core/currencies.ts'
 import { collectionPath } from '#http/core/paths.ts'
@@ -26,6 +25,7 @@ import { fullTitle, type Product } from '#node/shop/catalog/product.ts'
 import type { Measurement, Unit } from '#node/shop/catalog/unit-price.ts'
 import { findFormerPrice, type Variant } from '#node/shop/catalog/variant.ts'
 import type { Collection } from '#node/shop/collections/collection.ts'
+import { hasCheckDigit, readArticleNumber } from '#util/barcodes.js'
 import type { Money } from '#util/money.ts'
 import { toProductContext, toValueContext } from '#util/text-contexts.ts'
 import { createPhotoFinder, listPhotos } from './gallery.ts'
@@ -44,31 +44,15 @@ const descriptionLengthMax = 5_000
  */
 const restrictedPrefix = /^(?:0[245]|2|9[89])/
 
-/** Appends GS1's check digit. */
-function withCheckDigit(digits: string): string {
-  const weighted = Array.from(
-    digits.padStart(13, '0'),
-    (digit, index) => Number(digit) * (index % 2 === 0 ? 3 : 1),
-  )
-  return `${digits}${(10 - (sum(weighted) % 10)) % 10}`
-}
-
-function isIsbn10(code: string): boolean {
-  if (!/^\d{9}[\dx]$/i.test(code)) return false
-  const weighted = Array.from(code, (digit, index) => (/x/i.test(digit) ? 10 : Number(digit)) * (10 - index))
-  return sum(weighted) % 11 === 0
-}
-
 /**
- * Returns a barcode as a GTIN-8, -12, -13 or -14, if its check digit is correct. It converts an ISBN-10, and
- * restores the zero that a spreadsheet program drops from a UPC.
+ * Returns a barcode as a GTIN-8, -12, -13 or -14, if its check digit is correct. It converts an ISBN-10 and a
+ * UPC-E, and restores the zero that a spreadsheet program drops from a UPC.
  */
 export function toGtin(barcode: string | null): string | undefined {
-  const code = barcode?.replace(/^ISBN(?:-1[03](?=[: ]))?:?|[\s\p{Pd}]/giu, '') ?? ''
+  const code = readArticleNumber(barcode ?? '')
   if (Number(code) === 0) return undefined
-  if (isIsbn10(code)) return withCheckDigit(`978${code.slice(0, -1)}`)
   const digits = code.length === 11 ? `0${code}` : code
-  if (!/^(\d{8}|\d{12,14})$/.test(digits) || withCheckDigit(digits.slice(0, -1)) !== digits) return undefined
+  if (!/^(\d{8}|\d{12,14})$/.test(digits) || !hasCheckDigit(digits)) return undefined
   return restrictedPrefix.test(digits.padStart(14, '0').slice(1)) ? undefined : digits
 }
 

@@ -1,4 +1,4 @@
-/** The page on which a packer scans a slip, scans the order's items, and ships it. See `scanner.js`. */
+/** The page on which a packer scans a slip, scans the order's items, and ships it. See `packing.js`. */
 
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
@@ -6,10 +6,11 @@ import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { readForm, seeOther } from '#http/core/routes/page.ts'
 import { paragraph, quietNotice, smallText, table, textLink } from '#http/core/ui/components.ts'
 import { blankForm, type Content, flagBox, type FormState } from '#http/core/ui/forms/fields.ts'
-import { t } from '#http/core/ui/i18n/admin.ts'
+import { t, tHtml } from '#http/core/ui/i18n/admin.ts'
 import type { View } from '#http/core/ui/layouts/layout.ts'
-import { parseProducts, toProductQuery } from '#http/shop/catalog/actions.ts'
-import { toGtin } from '#http/shop/catalog/storefront/structured-data.ts'
+import { scanBar } from '#http/core/ui/scanner/scan-bar.ts'
+import { loadCodes } from '#http/shop/catalog/codes.ts'
+import { splitTracking, trackingLinks } from '#http/shop/orders/carriers.ts'
 import { lineMetadataHtml, orderFieldsHtml } from '#http/shop/orders/metadata.ts'
 import { pathOrder } from '#http/shop/orders/schemas.ts'
 import { formatRevision } from '#http/shop/orders/serializers.ts'
@@ -24,9 +25,12 @@ import {
   isFullyShipped,
   isPickup,
 } from '#node/shop/orders/shipments/fulfillment.ts'
+import { listShipments } from '#node/shop/orders/shipments/shipments.ts'
+import type { Tracking } from '#node/shop/orders/shipments/tracking.ts'
 import {
   ordersSubpage,
   addressHtml,
+  formatCustomer,
   orderHref,
   orderLink,
   staleNotice,
@@ -51,12 +55,11 @@ async function itemsTable(shop: AppContext, order: OrderRecord, state: FormState
     const siblings = shop.node.catalog.lines.listSiblings(line.variant)
     const barcode = siblings.find((sibling) => sibling.id === line.variant)?.barcode ?? null
     const sku = getCurrentSku(shop, line)
-    const codes = [sku, barcode, toGtin(barcode)].filter((code): code is string => Boolean(code))
+    const codes = [sku, barcode].map((code) => code ?? '')
     const alike = siblings.filter((one) => (barcode && one.barcode === barcode) || (sku && one.sku === sku))
-    const remark =
-      codes.length === 0
-        ? t('It has no code. Enter its quantity.')
-        : alike.length > 1 && t('Other variants have the same code. Check the item.')
+    const remark = !codes.some(Boolean)
+      ? t('It has no code. Enter its quantity.')
+      : alike.length > 1 && t('Other variants have the same code. Check the item.')
     // A scan of an unreleased item is refused. To ship the item early, staff enter its quantity.
     const release = shop.node.orders.findRelease(line.variant)
     const name = `ship-${index}`
@@ -75,37 +78,41 @@ async function itemsTable(shop: AppContext, order: OrderRecord, state: FormState
 
 /** Renders the page. `order` is the number of the order whose items are to be scanned, if any. */
 function toView(message: string, isRefused: boolean, content: Content = '', order?: string | null): View {
-  const body = html`<div class="packing">
-    <form action="${packingPath}">
-      <input
-        id="scan"
-        name="order"
-        data-order="${order}"
-        aria-label="${t('Scan or type a code')}"
-        placeholder="${t('Scan or type a code')}"
-        autocomplete="off"
-        autocapitalize="off"
-        autofocus
-      />
-      <p
-        id="scan-status"
-        class="notice ${isRefused && 'refused'}"
-        role="alert"
-        data-accepted="✓"
-        data-complete="${t('All items are packed. Scan the slip again.')}"
-        data-label="${t('Scan the label, or scan the slip again to ship without a tracking number.')}"
-        data-wrong="${t('is not to be packed for this order.')}"
-        data-surplus="${t('is complete. Take the extra unit out.')}"
-        data-shared="${t('is the code of several items. Scan the SKU, or enter the quantity.')}"
-        data-missing="${t('Items are missing. Scan them, or ship only the packed items.')}"
-        data-other-order="${t('is another order. Ship this one first, or set it aside.')}"
-      >
-        ${message}
-      </p>
-    </form>
+  const messages = {
+    accepted: '✓',
+    complete: t('All items are packed. Scan the slip again.'),
+    label: t('Scan the label, or scan the slip again to ship without a tracking number.'),
+    wrong: t('is not to be packed for this order.'),
+    surplus: t('is complete. Take the extra unit out.'),
+    shared: t('is the code of several items. Scan the SKU, or enter the quantity.'),
+    missing: t('Items are missing. Scan them, or ship only the packed items.'),
+    other: t('is another order. Ship this one first, or set it aside.'),
+    invalid: t('Correct the marked field, and scan again.'),
+    waiting: t('was not used, because the page is loading. Scan it again.'),
+    unused: t('is no packing slip.'),
+  }
+  const bar = scanBar({ name: 'order', message, isRefused, messages })
+  const body = html`<div class="packing" data-order="${order}">
+    <form class="scan-bar" action="${packingPath}">${bar}</form>
     ${content}
   </div>`
   return ordersSubpage(t('Scan and pack'), body)
+}
+
+/** Returns what to do with an order that has nothing to pack, and whether its slip counts as refused. */
+function describeNextStep(order: OrderRecord, isAtCounter: boolean, hasReturn: boolean): [string, boolean] {
+  if (isAtCounter)
+    return [t('Ready for pickup. Check the name and the items, and mark it as collected.'), false]
+  if (hasReturn) return [t('This order has a return. Check its items, and go on below.'), false]
+  if (hasParcel(order) && isFullyShipped(order) && listShipments(order).length > 0)
+    return [t('Don’t pack this order. It has left already. If it has come back, open it to refund it.'), true]
+  return [t('Don’t pack this order. It is not ready to ship.'), true]
+}
+
+/** Renders a shipment's carrier and tracking numbers, if it has any. */
+function trackingLine(shipment: Tracking): Content {
+  const links = trackingLinks(shipment).map((link) => html` ${link}`)
+  return links.length === 0 ? '' : paragraph(html`${t('Tracking number')}: ${shipment.carrier}${links}`)
 }
 
 /** Renders the page for an order. `error` says why its form was not saved. */
@@ -121,14 +128,13 @@ async function orderView(
   const requested = await scannedReturns.render(visit, order)
   const returns = [...returnCards(visit, order), ...requested.flat()].filter((content) => content !== '')
   const head = html`<h2>${orderLink(order)} ${statusBadge(shop, order)}</h2>
-    ${staleNotice({ stale })} ${pickup} ${returns}`
+    ${staleNotice({ stale })}`
+  const cards = [pickup, returns]
   if (!isReadyToShip(shop, order) || !hasParcel(order) || isFullyShipped(order)) {
-    const message = pickup
-      ? t('Ready for pickup')
-      : returns.length > 0 && t('This order has a return. Don’t pack it.')
-    return message
-      ? toView(error ?? message, error !== undefined, head)
-      : toView(error ?? t('Don’t pack this order. It is not ready to ship.'), true, head)
+    const [message, isRefused] = describeNextStep(order, pickup !== '', returns.length > 0)
+    const customer = paragraph(tHtml('Customer: <strong>{name}</strong>', { name: formatCustomer(order) }))
+    const content = [head, customer, listShipments(order).map(trackingLine), cards]
+    return toView(error ?? message, isRefused || error !== undefined, content)
   }
   const form = stepForm(
     shop,
@@ -139,7 +145,7 @@ async function orderView(
     isPickup(order) ? '' : [trackingFields(state, await suggestCarrier(shop, [order])), carrierList()],
     html`<button formaction="${orderHref(order.id)}/pack">${nameAction(order, false)}</button>`,
   )
-  const content = html`${head} ${deliveryHtml(shop, order)} ${order.note && quietNotice(order.note)}
+  const content = html`${head} ${cards} ${deliveryHtml(shop, order)} ${order.note && quietNotice(order.note)}
     ${orderFieldsHtml(shop, order)} ${form}
     <address>${addressHtml(shop, order)}</address>
     ${paragraph(textLink(packingPath, t('Set this order aside')))}`
@@ -165,23 +171,22 @@ async function show(visit: AdminVisit): Promise<View> {
 }
 
 /**
- * Returns whether a code is a SKU or a barcode in the catalog. The browser knows only the order's own codes,
- * and can't tell others by their form, because one in ten tracking numbers of 12 digits is also a valid UPC.
+ * Returns the first of the tracking numbers that is a SKU or a barcode in the catalog. The browser knows only the order's
+ * own codes, and can't tell others by their form, because one in ten tracking numbers of 12 digits is also a valid UPC.
  */
-async function isItemCode({ node: { search } }: AppContext, code: string): Promise<boolean> {
-  await search.preparingLists(code)
-  const normalize = (text?: string | null) => text?.replace(/^0+|[\s-]/g, '').toUpperCase()
-  return parseProducts(search.products(toProductQuery({ q: code, limit: 10 }))).some(({ variants }) =>
-    variants.some(({ sku, barcode }) => [sku, barcode].map(normalize).includes(normalize(code))),
-  )
+async function findItemCode(shop: AppContext, tracking: string): Promise<string | undefined> {
+  if (tracking === '') return undefined
+  const { byCode } = await loadCodes(shop)
+  return [tracking, ...splitTracking(tracking)].find((code) => byCode(code).length > 0)
 }
 
 async function submit(visit: AdminVisit): Promise<View | Response> {
   const { shop, context } = visit
   const id = pathOrder(context)
   const typed = await readForm(context)
-  const { tracking: code, ...packed } = typed
-  if (code && (await isItemCode(shop, code))) {
+  const { tracking = '', ...packed } = typed
+  const code = await findItemCode(shop, tracking)
+  if (code !== undefined) {
     const error = t('{code} is an item, and no label. Take it out, and scan the slip again.', { code })
     const found = await shop.node.orders.get(id)
     const isCurrent = typed['revision'] === formatRevision(shop, found.order)

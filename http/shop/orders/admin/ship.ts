@@ -11,6 +11,7 @@ import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { carrierNames, findCarrier, splitTracking, toTracking } from '#http/shop/orders/carriers.ts'
 import { shipmentFields } from '#http/shop/orders/schemas.ts'
+import { readLabel } from '#http/shop/orders/shipping/labels.ts'
 import { awaitsRelease, isReadyToShip, listDeletedDownloads } from '#http/shop/orders/shipping/ready.ts'
 import { isOpenStatus, isSale } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
@@ -92,7 +93,8 @@ export function carrierList(): Html {
  * @throws `invalid-request`
  */
 export function parseTracking(carrier = '', numbers = '', url = ''): Tracking {
-  return check(shipmentFields, toTracking(carrier.trim(), splitTracking(numbers), url.trim()), 'form')
+  const tracking = splitTracking(numbers).map((code) => readLabel(code, carrier))
+  return check(shipmentFields, toTracking(carrier.trim(), tracking, url.trim()), 'form')
 }
 
 function parcelsView(selection: OrderSelection, message: string | null): View {

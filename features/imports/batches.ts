@@ -12,6 +12,7 @@ import { hasErrorCode, isSoukError, SoukError } from '#util/errors.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import { parseCommandId, type Handle } from '#util/ids.ts'
 import { nested, withValues, type Message } from '#util/message.ts'
+import type { Shelves } from './formats/format.ts'
 import type { IgnoredColumn, ImportReport } from './schemas.ts'
 import {
   alreadyCountedWarning,
@@ -19,6 +20,7 @@ import {
   previewBatch,
   type BatchResult as Result,
 } from './stock.ts'
+import { setStoreStock } from './store-stock.ts'
 import { Warnings, type Warn } from './warnings.ts'
 
 /**
@@ -75,6 +77,8 @@ export type LineChange = MergedProduct & {
   readonly line: number
   /** The line of each variant in `stock`. By default, it is the product's. */
   readonly stockLines?: readonly number[] | undefined
+  /** What a CSV file says of its quantities, until `resolveShelves` has applied it. */
+  readonly shelves?: Shelves | undefined
   readonly oldPaths?: readonly string[] | undefined
   readonly translations?: readonly ProductTranslation[]
 }
@@ -390,7 +394,8 @@ function createLogSender({ shop, keyHash, by, copiesImages = false }: Sending): 
         : shop.node.catalog.change(changes, by, id, { ownVersion, copiesImages }),
     )
     ownVersion = Math.max(ownVersion, result.version)
-    return result
+    if (!batch.some(({ storeChanges }) => storeChanges)) return result
+    return await retryBatch(false, () => setStoreStock(shop, batch, result, id))
   }
 }
 

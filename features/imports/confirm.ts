@@ -28,6 +28,9 @@ function addPreconditions(item: LineChange, { product, levels }: Seen): LineChan
   )
   const expected = stock?.map((one, at) => {
     const keepsQuantity = one === null || (typeof one === 'object' && one.quantity === undefined)
+    // A quantity from which open orders were taken off has the precondition of that earlier read.
+    const earlier = item.expectedQuantities?.[at]
+    if (earlier !== undefined && earlier !== '*') return earlier
     return keepsQuantity || levels[at] === undefined ? '*' : (levels[at]?.quantity ?? null)
   })
   return {

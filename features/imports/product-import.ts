@@ -55,7 +55,7 @@ export async function importProducts(run: Run, csv: OpenedFile | null): Promise<
     count: 0,
   }
   await spoolChanges(run, csv, spooled)
-  if (preview === undefined) return await commit(run, spooled)
+  if (preview === undefined) return await commit(run, spooled, reviewPlan(run.shop, run.tally))
 
   const plan = await open()
   const tally = run.tally.copy()

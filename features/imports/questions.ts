@@ -8,8 +8,8 @@ import { z } from '@hono/zod-openapi'
 import { invalidRequest } from '#util/field-errors.ts'
 import { withValues, type Message } from '#util/message.ts'
 
-/** A question that has several instances in one file has the id `KIND.NAME`, as in `location.2`. */
-const questionKinds = ['stock', 'edits'] as const
+/** A question that has several instances in one file has the id `KIND.NAME`, as in `location.hamburg`. */
+const questionKinds = ['stock', 'edits', 'quantity', 'locations', 'location'] as const
 type QuestionKind = (typeof questionKinds)[number]
 
 /** A question, with the label of each answer. Ids and answers have no commas and no equals signs. */

@@ -33,6 +33,7 @@ import { listChosenFields } from './kinds.ts'
 import { checkCount } from './limits.ts'
 import { reportCounts, type Run } from './run.ts'
 import type { FileKind } from './schemas.ts'
+import { createLocationFinder, resolveShelves } from './shelves.ts'
 import { createShippingClassRule } from './shipping-classes.ts'
 import { Spool, readLines } from './spool.ts'
 import { type MergeChange, stockField } from './stock.ts'
@@ -101,10 +102,8 @@ export const productLine = productPatchBody.extend({
  * Yields the changes in file order.
  * @throws `invalid-request` for a malformed file
  */
-async function* readCsvChanges(
-  { shop, choice, deletesVariants, restores, tally, questions }: Run,
-  csv: OpenedFile,
-): AsyncGenerator<LineChange> {
+async function* readCsvChanges(run: Run, csv: OpenedFile): AsyncGenerator<LineChange> {
+  const { shop, choice, deletesVariants, restores, tally, questions } = run
   const { catalog, settings } = shop.node
   const { timeZone, locale } = shop.i18n
   const options: CsvOptions = {
@@ -120,6 +119,7 @@ async function* readCsvChanges(
     sellsGiftCards: settings.read(giftCardSetting).value.isMultiPurpose,
     current: (handle) => catalog.product(handle),
     findBySku: (sku) => catalog.variantsBySkuInAnyCase(sku, 2).map((variant) => variant.handle),
+    findStock: createLocationFinder(run),
     nowMs: shop.now(),
     timeZone,
     hasShippingClasses: shop.node.shippingClasses.all.classes.length > 0,
@@ -291,12 +291,25 @@ export async function spoolChanges(run: Run, csv: OpenedFile | null, spooled: Sp
   // Looking up a redirect costs a hash and a query for each product, which a shop without any can skip.
   const hasRedirects = (await redirectsOf(shop).list({ limit: 1 })).items.length > 0
 
-  for await (const item of checkUndoing(run, readChanges(run, csv))) {
-    const { line, change, stock = [], stockLines, oldPaths, warnings } = item
+  for await (const item of resolveShelves(run, checkUndoing(run, readChanges(run, csv)))) {
+    const {
+      line,
+      change,
+      stock = [],
+      stockLines,
+      expectedQuantities,
+      storeChanges,
+      oldPaths,
+      warnings,
+    } = item
     const isNewAndReduced = hasReduction(change.fields) && !shop.node.catalog.hasProduct(change.handle)
     const wanted = { ...change, ...(isNewAndReduced && { trustsCompareAtPrices: true }) }
     const checked = compiled(productChangeSchema).safeParse(wanted)
-    const stockPart = stock.some((one) => one !== null) && { stock, stockLines }
+    const stockPart = (storeChanges !== undefined || stock.some((one) => one !== null)) && {
+      stock,
+      stockLines,
+      ...omitUndefined({ expectedQuantities, storeChanges }),
+    }
     const text = checked.success
       ? formatLine({ line, change: checked.data as MergeChange, ...stockPart })
       : ''

@@ -25,6 +25,7 @@ import {
   stockQuantitySchema,
   toStockEdit,
 } from '#node/shop/stock/stock.ts'
+import type { StoreId } from '#node/shop/stock/stores.ts'
 import { type FieldChange, fieldChange, fieldChangesMax, limitChanges } from '#util/audit.ts'
 import type { Handle, VariantId } from '#util/ids.ts'
 import { truncate } from '#util/unicode.ts'
@@ -87,7 +88,7 @@ function listNewFields({ status = productDefaults.status, variants = [] }: Produ
 /**
  * Compares the stock of an imported product with that of the product in the catalog, which it reads at once.
  */
-function compareStock({ node }: AppContext, { change, stock = [] }: MergedProduct) {
+function compareStock({ node }: AppContext, { change, stock = [], storeChanges = [] }: MergedProduct) {
   const previous = change.previousHandle && node.catalog.product(change.previousHandle)
   const product = previous || node.catalog.product(change.handle)
   const patches = change.fields.variants ?? []
@@ -111,6 +112,12 @@ function compareStock({ node }: AppContext, { change, stock = [] }: MergedProduc
       const field = toField({ ...match, ...patch, sku: patch.sku ?? match?.sku ?? null }, 'stock')
       return [{ field, before: match ? formatLevel(before) : null, after: formatLevel(after) }]
     })
+    for (const { at, store, before, quantity } of storeChanges) {
+      const field = toField({ ...matches[at], sku: matches[at]?.sku ?? null }, 'stock')
+      const name = node.stock.listStores().find(({ id }) => id === store)?.name ?? store
+      fields.push({ field, before: `${name}: ${before}`, after: `${name}: ${quantity}` })
+      stockUpdated += 1
+    }
     const seen: Seen = { product, levels: matches.map((match) => match && levels.get(match.id)) }
     return { fields, stockUpdated, isAlreadyCounted, seen, title: product?.title }
   }
@@ -161,4 +168,14 @@ export async function previewBatch(
 /** The only kind of change that imports and bulk edits make. */
 export type MergeChange = Extract<ProductChange, { op: 'merge' }>
 /** Such a change, with the stock that it sets. */
-export type MergedProduct = Readonly<ImportedProduct & { change: MergeChange }>
+export type MergedProduct = Readonly<
+  ImportedProduct & { change: MergeChange; storeChanges?: readonly StoreChange[] }
+>
+/** A new quantity in a store. `at` is the variant's position in its product's change. */
+export type StoreChange = Readonly<{
+  at: number
+  variant: VariantId
+  store: StoreId
+  before: number
+  quantity: number
+}>

@@ -244,7 +244,16 @@ function readProduct(
       return [{ language, handle, line: copyRows[0].line, isNew: before === null, entries }]
     })
     for (const [code, message] of warnings) tally.warnings.add(code, message, { handle, line })
-    return { line, change: { op: 'merge', handle, fields }, stock, stockLines, oldPaths, translations }
+    const { shelves = {} } = whole
+    return {
+      line,
+      change: { op: 'merge', handle, fields },
+      stock,
+      stockLines,
+      shelves,
+      oldPaths,
+      translations,
+    }
   } catch (error) {
     return tally.rejectLine(error)
   }

@@ -24,6 +24,7 @@ const otherFormats: { readonly [description: string]: readonly string[] } = {
   'Shopify’s order export': ['Financial Status|Lineitem name'],
   'Shopify’s translation export': ['Identification|Locale|Translated content'],
   'a table of tax rates, which belongs under Settings → Tax': ['Country code|Rate %'],
+  'a count sheet, which belongs under Products → Stock → Count': ['On Hand At Export'],
   'a Magento export': ['sku|attribute_set_code', 'sku|_attribute_set', 'sku|store_view_code'],
   'a BigCommerce export': ['Item Type|Product Name', 'Product Code/SKU', 'Item|Type|Inventory Tracking'],
   'a PrestaShop export': ['Active (0/1)', 'Price tax excluded', 'Price (tax excl.)', 'Reference #'],

@@ -10,7 +10,8 @@ import type { Column, Header, Row } from '#http/core/csv/table.ts'
 import type { ProductFields, ProductPatch } from '#node/shop/catalog/product.ts'
 import type { VariantPatch } from '#node/shop/catalog/variant.ts'
 import type { ImportedStock } from '#node/shop/stock/stock.ts'
-import type { Handle, Sku } from '#util/ids.ts'
+import type { StoreId } from '#node/shop/stock/stores.ts'
+import type { Handle, Sku, VariantId } from '#util/ids.ts'
 
 /** Returns a product as it is before the import. */
 type ProductLookup = (handle: Handle) => ProductFields | null
@@ -31,6 +32,20 @@ export type FileVariant = {
   readonly exportedValues?: ExportedValues | undefined
 }
 
+/** What a file says of a product's quantities, beyond their numbers. */
+export type Shelves = {
+  /** Whether they include the units of open orders. It is absent if the file doesn't say. */
+  readonly meaning?: 'on-hand' | 'available' | undefined
+  /** The variants whose quantity in the main stock includes those units, whatever `meaning` is. */
+  readonly onHand?: readonly VariantId[]
+  readonly stores?: readonly Readonly<{
+    variant: VariantId
+    store: StoreId
+    units: number
+    isOnHand: boolean
+  }>[]
+}
+
 /**
  * A product as an import file describes it. Fields that the file omits are undefined. `fields.attributes`
  * has only the attributes that the file names, and one without values is to be removed.
@@ -40,6 +55,7 @@ export type FileProduct = {
   readonly images: ProductFields['images']
   readonly optionNames: readonly string[]
   readonly variants: readonly FileVariant[]
+  readonly shelves?: Shelves
   /**
    * Normalized URL paths at which the previous shop may have served the product, apart from the standard URLs
    * that need no stored redirect.
@@ -103,6 +119,8 @@ export type FormatContext = {
    * letter case. It returns at most two, which is enough to detect an ambiguous SKU.
    */
   readonly findBySku: (sku: Sku) => readonly Handle[]
+  /** Returns the stock that a location of the file is, or null to leave it out. By default, it is the main stock. */
+  readonly findStock?: (location: string) => { readonly store?: StoreId | undefined } | null
   readonly nowMs: number
   /** The kind of file, which selects the reader. */
   readonly kind: FileKind

@@ -2,11 +2,11 @@
 
 import { omit } from 'es-toolkit/object'
 import { quote } from '#http/core/csv/cells.ts'
-import { Header, LineError, normalizeTitle } from '#http/core/csv/table.ts'
+import { Header, LineError, normalizeTitle, type Column } from '#http/core/csv/table.ts'
 import type { ProductFields } from '#node/shop/catalog/product.ts'
 import type { VariantPatch } from '#node/shop/catalog/variant.ts'
 import { withValues } from '#util/message.ts'
-import type { FileProduct, FileVariant, Rows } from './format.ts'
+import type { FileProduct, FileVariant, Rows, Shelves } from './format.ts'
 import { getOptionTitles, optionColumnsMin, shopifyTitles, type Reading } from './shopify-columns.ts'
 
 /** The titles of the columns that are options of a list, without anybody choosing them. */
@@ -63,6 +63,13 @@ export function keepTexts(
     )
   }
   return { ...product, fields: omit(product.fields, kept) }
+}
+
+/** Returns what the title of a column of quantities says about the units of open orders, if anything. */
+export function findMeaning({ titles }: Header, column: Column): Shelves['meaning'] {
+  const title = normalizeTitle(titles[column ?? -1] ?? '')
+  if (/onhand|^(?:counted|gezahlt|istbestand)$/.test(title)) return 'on-hand'
+  return /^(?:available|verfugbar)/.test(title) ? 'available' : undefined
 }
 
 /** Returns the names of a variant's options in a form that can be compared. */

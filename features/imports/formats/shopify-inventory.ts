@@ -3,14 +3,15 @@
  * changes only the stock and the customs data.
  */
 
-import { sum } from 'es-toolkit/math'
+import { sumBy } from 'es-toolkit/math'
 import type { ValueReader } from '#features/imports/csv/values.ts'
 import { normalizeTitle, unreadable, type Header, type Row } from '#http/core/csv/table.ts'
 import type { ProductFields } from '#node/shop/catalog/product.ts'
 import { singleVariantTitle, type Variant } from '#node/shop/catalog/variant.ts'
 import { stockQuantityMax } from '#node/shop/stock/stock.ts'
+import type { VariantId } from '#util/ids.ts'
 import { withValues } from '#util/message.ts'
-import type { CsvFormat, FileProduct, Rows } from './format.ts'
+import type { CsvFormat, FileProduct, FormatContext, Rows, Shelves } from './format.ts'
 import { deriveHandle, identifyBySku, readKey } from './names.ts'
 import { getOptionTitles } from './shopify-columns.ts'
 import { readHandle } from './shopify-handles.ts'
@@ -49,7 +50,12 @@ function findColumns(header: Header) {
   return { ...columns, locations }
 }
 
-type Reading = { readonly columns: ReturnType<typeof findColumns>; readonly values: ValueReader }
+type Reading = {
+  readonly columns: ReturnType<typeof findColumns>
+  readonly values: ValueReader
+  readonly header: Header
+  readonly findStock: FormatContext['findStock']
+}
 
 /**
  * Returns the number of units for sale at each location in a row. An invalid cell gives NaN, and an empty
@@ -75,6 +81,19 @@ function readUnits({ columns, values }: Reading, row: Row): (number | undefined)
       ? (read(columns.committed) ?? 0) + (read(columns.unavailable) ?? 0)
       : current - available
   return [onHand === undefined ? undefined : onHand - reserved]
+}
+
+/** Returns the units of a row in each stock. `isOnHand` says that they include those of Souk's open orders. */
+function readLocations(reading: Reading, row: Row) {
+  const { columns, header, findStock } = reading
+  const isByColumn = columns.locations.length > 0
+  const isOnHand = !isByColumn && (row.isFilled(columns.newOnHand) || !row.isFilled(columns.available))
+  return readUnits(reading, row).flatMap((units, at) => {
+    if (units === undefined) return []
+    const name = isByColumn ? header.describe(columns.locations[at]) : row.text(columns.location)
+    const stock = name && findStock ? findStock(name) : {}
+    return stock === null ? [] : [{ store: stock.store, units, isOnHand }]
+  })
 }
 
 /**
@@ -123,6 +142,8 @@ function readProduct(reading: Reading, rows: Rows, before: ProductFields | null)
       'unsupported',
       'Lines name variants that their products lack. Their quantities were not kept.',
     )
+  const onHand: VariantId[] = []
+  const stores: NonNullable<Shelves['stores']>[number][] = []
   // List all of the product's variants, including those that the file omits. Otherwise an import with
   // `deleteVariants` would delete the omitted variants.
   const variants = before.variants.map((variant) => {
@@ -134,15 +155,19 @@ function readProduct(reading: Reading, rows: Rows, before: ProductFields | null)
       throw repeated[1]!.toError(
         withValues('this variant and location are also in line {line}', { line: repeated[0]!.line }),
       )
-    const units = own.flatMap((row) => readUnits(reading, row)).filter((count) => count !== undefined)
-    if (units.length > 1)
-      values.warn(
-        'assumption',
-        'Souk has one stock for each variant, so the available units of all locations were added up.',
-      )
-    const quantity = sum(units)
-    if (Math.abs(quantity) > stockQuantityMax) throw own[0]!.toError('the quantity is too large')
-    const stock = units.length === 0 || Number.isNaN(quantity) ? null : { quantity }
+    let stock: { quantity: number } | null = null
+    const located = own.flatMap((row) => readLocations(reading, row))
+    for (const [store, parts] of Map.groupBy(located, (part) => part.store)) {
+      if (parts.length > 1)
+        values.warn('assumption', 'The units of several locations were added up to one stock.')
+      const units = sumBy(parts, (part) => part.units)
+      if (Math.abs(units) > stockQuantityMax) throw own[0]!.toError('the quantity is too large')
+      if (Number.isNaN(units)) continue
+      const isOnHand = parts.some((part) => part.isOnHand)
+      if (store !== undefined) stores.push({ variant: variant.id, store, units, isOnHand })
+      else stock = { quantity: units }
+      if (store === undefined && isOnHand) onHand.push(variant.id)
+    }
     // Keep the customs data that the file leaves empty, because a count of the stock should not erase any.
     const { customsCode, originCountry } = own[0] ? values.customs(own[0], columns) : {}
     const patch = {
@@ -152,7 +177,14 @@ function readProduct(reading: Reading, rows: Rows, before: ProductFields | null)
     }
     return { line: (own[0] ?? rows[0]).line, patch, stock }
   })
-  return { fields: {}, images: [], optionNames: [], variants, isContinuation: true }
+  return {
+    fields: {},
+    images: [],
+    optionNames: [],
+    variants,
+    shelves: { meaning: 'available', onHand, stores },
+    isContinuation: true,
+  }
 }
 
 /** The format of Shopify's inventory export, in all three of its layouts. */
@@ -177,6 +209,7 @@ export const shopifyInventory: CsvFormat = (header, context) => {
     numberColumns: [available, committed, unavailable, onHand, newOnHand, ...locations],
     dateColumns: [],
     identify,
-    read: (rows, values, before) => readProduct({ columns, values }, rows, before),
+    read: (rows, values, before) =>
+      readProduct({ columns, values, header, findStock: context.findStock }, rows, before),
   }
 }

@@ -19,6 +19,7 @@
 
 export const scanInput = document.querySelector('input#scan')
 export const scanStatus = document.querySelector('#scan-status')
+const isScanBarQuiet = document.querySelector('.scan-bar.quiet') !== null
 export const slipPattern = /^S-\d{6,}$/i
 
 /** A longer pause ends a run of keys. Nobody gets from the keyboard to the scanner's trigger that fast. */
@@ -200,7 +201,8 @@ function recordKey(event) {
   }
   if (scanInput !== null && isSeparator) consumeKey(event)
   // Take the focus from a button, a checkbox or a select, which the scanner's keys would press or change.
-  if (scanInput !== null && key !== ' ' && !takesText(target)) {
+  const isShortcut = key === ' ' || (key === '/' && isScanBarQuiet)
+  if (scanInput !== null && !isShortcut && !takesText(target)) {
     event.stopPropagation()
     scanInput.focus({ preventScroll: true })
   }
@@ -208,6 +210,12 @@ function recordKey(event) {
   const text = isSeparator ? groupSeparator : key.replace('Dead', '')
   scanKeys.push({ text, usText: isSeparator ? text : toUsText(event), atMs, before })
   scanKeys = scanKeys.slice(-scanKeysMax)
+}
+
+/** @param {Scan} scan */
+function useScan(scan) {
+  if (isScanBarQuiet && slipHandler !== undefined && slipPattern.test(scan.code)) slipHandler(scan.code)
+  else scanHandler.use(scan)
 }
 
 /**
@@ -224,18 +232,20 @@ function endScan(event, keys, own) {
     const scan = readScanField(keys, own.value)
     own.value = ''
     // Ignore an empty code, because some scanners send Enter twice.
-    if (scan.code !== '') scanHandler.use(scan)
+    if (scan.code !== '') useScan(scan)
     return
   }
   if (!takesText(field)) return
   const stray = findStrayScan(keys, event.timeStamp)
-  // A person's Enter in a search or in a text of several lines does what it always does.
-  if (stray === undefined && field.matches('textarea, [type=search]')) return
+  // A person's Enter does what it always does in a search, in a text of several lines, and beside a quiet bar.
+  if (stray === undefined && (isScanBarQuiet || field.matches('textarea, [type=search]'))) return
+  // A list's search takes a scan as it takes a typed code.
+  if (isScanBarQuiet && field.type === 'search' && !findSlipKeys(keys)) return
   consumeKey(event)
   own.focus({ preventScroll: true })
   if (stray === undefined) return scanHandler.enter?.(field)
   takeScanOut(field, stray)
-  scanHandler.use(readScan(stray))
+  useScan(readScan(stray))
 }
 
 /**

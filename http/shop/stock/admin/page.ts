@@ -18,23 +18,29 @@ import {
   hidden,
   nextPageLink,
   notice,
+  outlineLink,
   smallText,
   submitButton,
   textLink,
+  toolbar,
 } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import { attempt } from '#http/core/ui/forms/submission.ts'
-import { t, tLink } from '#http/core/ui/i18n/admin.ts'
+import { t, tHtml } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { productHref } from '#http/shop/catalog/paths.ts'
 import { listStock, stockQuery, readConflicts } from '#http/shop/stock/actions.ts'
 import { lowQuantityMax } from '#node/shop/stock/stock.ts'
+import { stocksLevel, type StoreId } from '#node/shop/stock/stores.ts'
+import { omitUndefined } from '#util/id-schemas.ts'
+import { scanToOpen } from './history.ts'
 import { checkRows, readRows, rowsMax, stockTable, toRow, withConflicts, type StockRow } from './rows.ts'
+import { listStocks, readStore, stockPath as path, stockTabs } from './stocks.ts'
+import { sheetLinks } from './stocktaking/pages.ts'
+import { taskHref } from './stocktaking/tasks.ts'
 
 /** The script of the stock form. */
 export const stockScript = defineAsset('admin-stock.js', import.meta.resolve('./stock.js'))
-
-const path = '/admin/stock'
 
 /**
  * Returns, for each tab of the stock list, its `state` filter, its label, and the text to show if the list is
@@ -56,8 +62,8 @@ function readQuery({ context }: AdminVisit) {
 
 /** Returns the URL of the current page of the list. */
 function formatHref(visit: AdminVisit, saved?: number): string {
-  const { q, handle, sku, state, cursor } = readQuery(visit)
-  return path + toQueryString({ q, handle, sku, state, cursor, saved: saved?.toString() })
+  const { q, handle, sku, store, state, cursor } = readQuery(visit)
+  return path + toQueryString({ q, handle, sku, store, state, cursor, saved: saved?.toString() })
 }
 
 function formHtml(visit: AdminVisit, rows: readonly StockRow[], key: string): Html {
@@ -70,8 +76,19 @@ function formHtml(visit: AdminVisit, rows: readonly StockRow[], key: string): Ht
     ),
   )
   return html`<form method="post" action="${formatHref(visit)}" class="stock-form" autocomplete="off">
-    ${hidden({ key })} ${stockTable(rows, { canWrite })} ${canWrite && actions}
+    ${hidden({ key })} ${stockTable(rows, { canWrite, store: readQuery(visit).store })} ${canWrite && actions}
   </form>`
+}
+
+function taskLinks({ shop, staff }: AdminVisit, store: StoreId | undefined): Html | '' {
+  if (!hasPermission(staff, 'stock:write')) return ''
+  const tasks = shop.node.supports({ level: stocksLevel }) && [
+    buttonLink(taskHref('count', store), t('verb|Count')),
+    outlineLink(taskHref('receive', store), t('verb|Receive')),
+    listStocks(shop).length > 1 ? outlineLink(taskHref('move', store), t('verb|Move')) : '',
+  ]
+  const canImport = hasRoute(shop, '/admin/import') && hasPermission(staff, 'catalog:write')
+  return toolbar(tasks || '', canImport ? outlineLink('/admin/import', t('verb|Import')) : '')
 }
 
 type Content = {
@@ -82,8 +99,8 @@ type Content = {
 }
 
 function stockView(visit: AdminVisit, { rows, message, next = null, key = randomUUID() }: Content): View {
-  const { q, handle, sku, state, cursor } = readQuery(visit)
-  const filter = { q, handle, sku, state }
+  const { q, handle, sku, store, state, cursor } = readQuery(visit)
+  const filter = { q, handle, sku, store, state }
   const product = handle && visit.shop.node.catalog.product(handle)
   const search = searchInput(q, {
     placeholder: t('Product, SKU or barcode'),
@@ -92,18 +109,18 @@ function stockView(visit: AdminVisit, { rows, message, next = null, key = random
   })
   const states = listStates()
   const emptyText = next === null ? states.find(([name]) => name === state)?.[2] : t('None found so far.')
-  const actions = html`<div class="toolbar">
-    ${buttonLink('/admin/import', t('verb|Import'), 'needs-write secondary outline')}
-    <span>${tLink('Export <a>CSV</a>', '/admin/export?format=csv')}</span>
-  </div>`
   const body = html`${product && breadcrumb(productHref(product.handle), product.title)}
-    ${pageHead(html`${t('Stock')} ${product && smallText(product.title)}`, hasRoute(visit.shop, '/admin/import') ? actions : '')}
-    ${message} ${filterTabs(t('Stock'), path, filter, 'state', states)}
-    ${searchForm(path, t('Find variants'), [hidden({ state }), search])}
+    ${pageHead(html`${t('Stock')} ${product && smallText(product.title)}`, taskLinks(visit, store))}
+    ${scanToOpen()} ${message} ${stockTabs(visit.shop, path, filter)}
+    ${filterTabs(t('Stock'), path, filter, 'state', states)}
+    ${searchForm(path, t('Find variants'), [hidden({ state, store }), search])}
     ${rows.length === 0 ? emptyState(emptyText) : formHtml(visit, rows, key)}
     <p>
       ${nextPageLink(path, filter, next)}
       ${cursor !== undefined && textLink(path + toQueryString(filter), t('First page'))}
+    </p>
+    <p>
+      ${tHtml('Export the stock as <csv>CSV</csv> or <comma>CSV with semicolons</comma>.', sheetLinks(store))}
     </p>`
   return { title: t('Stock'), body, scripts: [stockScript] }
 }
@@ -128,7 +145,9 @@ async function saveStock(visit: AdminVisit): Promise<View | Response> {
     ...stockView(visit, { rows: shown, message: alert(`${t('Not saved.')} ${reason}`) }),
     status,
   })
-  const { rows: checked, errorCount, changes } = checkRows(rows, shop.i18n.locale)
+  const { rows: checked, errorCount, changes: edits } = checkRows(rows, shop.i18n.locale)
+  const store = readStore(shop, readQuery(visit).store)
+  const changes = edits.map((edit) => ({ ...edit, ...omitUndefined({ store }) }))
   if (errorCount > 0)
     return refuse(
       checked,

@@ -5,9 +5,10 @@
 
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
-import { badge, hidden, smallText } from '#http/core/ui/components.ts'
+import { badge, hidden, smallText, textLink } from '#http/core/ui/components.ts'
 import { inputTag, type FormValues, fieldError } from '#http/core/ui/forms/fields.ts'
 import { readTrimmed } from '#http/core/ui/forms/form-input.ts'
+import { readTypedUnits } from '#http/core/ui/forms/numbers.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { readStockQuantity } from '#http/shop/catalog/admin/editor/patch.ts'
@@ -15,17 +16,21 @@ import { formatProductStatus } from '#http/shop/catalog/admin/status.ts'
 import { productLink } from '#http/shop/catalog/paths.ts'
 import {
   canSell,
+  countOnHand,
   lowQuantityMax,
   type StockChange,
   type StockItem,
   type StockLevel,
   stockLevelSchema,
+  stockQuantityMax,
   toStockItem,
 } from '#node/shop/stock/stock.ts'
+import type { StoreId } from '#node/shop/stock/stores.ts'
 import { invalidRequest } from '#util/field-errors.ts'
 import { variantIdSchema } from '#util/id-schemas.ts'
 import type { VariantId } from '#util/ids.ts'
 import { tryParseJson } from '#util/json.ts'
+import { historyHref } from './stocks.ts'
 
 /** The most rows on one page of the stock form. */
 export const rowsMax = 100
@@ -70,7 +75,9 @@ export function readRows({ node }: AppContext, form: FormValues): { rows: StockR
     const isTracked = `tracked.${at}` in form || (level === null && quantity !== '')
     const inputs = { isTracked, quantity, allowsOversell: `oversell.${at}` in form }
     const info = node.catalog.variant(id)
-    if (info !== null) rows.push({ item: toStockItem(info, level), ...inputs })
+    const shown = form[`committed.${at}`]
+    const committed = shown ? (readTypedUnits(shown, stockQuantityMax) ?? undefined) : undefined
+    if (info !== null) rows.push({ item: { ...toStockItem(info, level), committed }, ...inputs })
     else if (isEdited(inputs, level)) deletedCount += 1
   }
   return { rows, deletedCount }
@@ -191,6 +198,8 @@ export function stockBadge(level: StockLevel | null): Html | '' {
 
 type TableOptions = {
   readonly canWrite: boolean
+  /** A store has only quantities. Tracking and overselling are set in the main stock. */
+  readonly store?: StoreId | undefined
   /** The start of the name of each input. */
   readonly prefix?: string
   /** Returns the heading of a row. By default, that is a link to its product. */
@@ -198,8 +207,8 @@ type TableOptions = {
 }
 
 function rowHtml(row: StockRow, at: number, hasFocus: boolean, options: TableOptions): Html {
-  const { canWrite, prefix = '' } = options
-  const { variant, level, sku, handle, title, status } = row.item
+  const { canWrite, store, prefix = '' } = options
+  const { variant, level, committed, sku, handle, title, status } = row.item
   const identify = (name: string, label: string) => ({
     name: `${prefix}${name}.${at}`,
     'aria-label': `${label}: ${title}`,
@@ -220,7 +229,20 @@ function rowHtml(row: StockRow, at: number, hasFocus: boolean, options: TableOpt
     placeholder: t('Not tracked'),
     ...(row.error && { 'aria-invalid': 'true', 'aria-describedby': `error-${at}` }),
     autofocus: hasFocus,
+    readonly: store !== undefined && level === null,
   })
+  const figure = (label: string, value: Html | number | undefined): Html =>
+    html`<td class="figure" data-label="${label}">${value}</td>`
+  const onHand = countOnHand(row.item)
+  const settings =
+    store === undefined
+      ? html`<td>${checkbox('tracked', t('stock|Track'), row.isTracked)}</td>
+          <td>${checkbox('oversell', t('Sell when out of stock'), row.allowsOversell)}</td>`
+      : ''
+  const kept = store !== undefined && {
+    [`${prefix}tracked.${at}`]: row.isTracked ? 'on' : '',
+    [`${prefix}oversell.${at}`]: row.allowsOversell ? 'on' : '',
+  }
   const showsStatus = status !== 'active' && options.name === undefined
   return html`<tr>
     <th scope="row">
@@ -229,18 +251,20 @@ function rowHtml(row: StockRow, at: number, hasFocus: boolean, options: TableOpt
       ${fieldError(`error-${at}`, row.error)}
     </th>
     <td>
-      ${hidden({ [`${prefix}variant.${at}`]: variant, [`${prefix}seen.${at}`]: JSON.stringify(level) })}
+      ${hidden({ [`${prefix}variant.${at}`]: variant, [`${prefix}seen.${at}`]: JSON.stringify(level), [`${prefix}committed.${at}`]: committed?.toString(), ...kept })}
       ${quantity}
     </td>
-    <td>${checkbox('tracked', t('stock|Track'), row.isTracked)}</td>
-    <td>${checkbox('oversell', t('Sell when out of stock'), row.allowsOversell)}</td>
+    ${figure(t('Committed'), committed)}
+    ${figure(t('On hand'), onHand === null ? undefined : html`${onHand} ${smallText(textLink(historyHref(variant), t('History')))}`)}
+    ${settings}
   </tr>`
 }
 
 /** Renders the rows as a table of inputs. The first with an error gets the focus. */
 export function stockTable(rows: readonly StockRow[], options: TableOptions): Html {
   const firstError = rows.findIndex(({ error }) => error !== undefined)
-  const heads = [t('Variant'), t('Quantity'), t('stock|Track'), t('Sell when out of stock')]
+  const settings = options.store === undefined ? [t('stock|Track'), t('Sell when out of stock')] : []
+  const heads = [t('Variant'), t('Quantity'), t('Committed'), t('On hand'), ...settings]
   return html`<table class="list stock">
     <thead>
       <tr>

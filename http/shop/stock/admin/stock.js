@@ -13,12 +13,14 @@ stockForm?.addEventListener('input', (event) => {
   const row = /** @type {HTMLElement} */ (target.closest('tr'))
   /** @param {string} column */
   const findInput = (column) => /** @type {HTMLInputElement} */ (row.querySelector(`[name^="${column}."]`))
-  if (target.name.startsWith('quantity.') && target.value !== '') findInput('tracked').checked = true
+  // A scan that is taken out of the field again must not leave the variant tracked.
+  if (target.name.startsWith('quantity.') && (target.value !== '' || target.defaultValue === ''))
+    findInput('tracked').checked = target.value !== ''
   // When "Track" is unchecked, reset the quantity too. For an untracked variant, the server treats any
   // entered quantity as a request to start tracking, even without the checkbox.
   if (target.name.startsWith('tracked.') && !target.checked) {
     const quantity = findInput('quantity')
     quantity.value = quantity.defaultValue
   }
-  row.classList.toggle('edited', [...row.querySelectorAll('input')].some(isEdited))
+  row.classList.toggle('edited', [...row.querySelectorAll('input:not([type=hidden])')].some(isEdited))
 })

@@ -34,7 +34,13 @@ export function scanBar({ name, message, isRefused = false, messages }: ScanBar)
  */
 export function quietScanBar(unused: string, refusal?: string): Html {
   return html`<div class="scan-bar quiet">
-    <input id="scan" tabindex="-1" aria-label="${t('Scan or type a code')}" autocomplete="off" />
+    <input
+      id="scan"
+      tabindex="-1"
+      placeholder=" "
+      aria-label="${t('Scan or type a code')}"
+      autocomplete="off"
+    />
     <p id="scan-status" class="${refusal && 'notice refused'}" role="alert" data-unused="${unused}">
       ${refusal}
     </p>

@@ -11,6 +11,16 @@ function openPacking(number) {
   location.assign(`/admin/orders/pack?order=${encodeURIComponent(number)}`)
 }
 
+/** @param {HTMLFormElement} form */
+function listPackedLines(form) {
+  return Array.from(form.querySelectorAll('[data-codes]'), ({ dataset, parentElement }) => ({
+    variant: dataset.variant,
+    title: dataset.title,
+    codes: /** @type {string[]} */ (JSON.parse(dataset.codes ?? '')),
+    input: /** @type {HTMLInputElement} */ (parentElement?.parentElement?.querySelector('input')),
+  }))
+}
+
 /**
  * Returns the handler for the page of an order to pack.
  * @param {HTMLFormElement} form
@@ -19,12 +29,7 @@ function openPacking(number) {
 function createPacker(form, orderNumber) {
   const partialBox = /** @type {HTMLInputElement} */ (form.querySelector('.partial input'))
   const tracking = form.querySelector('input[name=tracking]')
-  const lines = Array.from(form.querySelectorAll('[data-codes]'), ({ dataset, parentElement }) => ({
-    variant: dataset.variant,
-    title: dataset.title,
-    codes: /** @type {string[]} */ (JSON.parse(dataset.codes ?? '')),
-    input: /** @type {HTMLInputElement} */ (parentElement?.parentElement?.querySelector('input')),
-  }))
+  const lines = listPackedLines(form)
   /** @param {(typeof lines)[number]} line */
   const lacksUnits = ({ input }) => Number(input.value) < Number(input.max)
   /** @param {string} code */

@@ -92,7 +92,7 @@ async function levelsTable(shop: AppContext, { id }: VariantInfo): Promise<Html>
     countOnHand(stock!) ?? '–',
   ])
   const heads = ['', t('stock|Available'), t('Committed'), t('On hand')]
-  return table('list figures', heads, rows)
+  return table('list stock-numbers', heads, rows)
 }
 
 async function variantView(shop: AppContext, info: VariantInfo, before: number | undefined): Promise<View> {
@@ -107,7 +107,7 @@ async function variantView(shop: AppContext, info: VariantInfo, before: number |
   )
   const history = [
     listTable(
-      'list figures',
+      'list stock-numbers',
       [t('Reason'), t('stock|Change'), t('stock|Available')],
       rows,
       t('No changes are recorded yet.'),

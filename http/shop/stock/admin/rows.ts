@@ -232,7 +232,7 @@ function rowHtml(row: StockRow, at: number, hasFocus: boolean, options: TableOpt
     readonly: store !== undefined && level === null,
   })
   const figure = (label: string, value: Html | number | undefined): Html =>
-    html`<td class="figure" data-label="${label}">${value}</td>`
+    html`<td class="stock-number" data-label="${label}">${value}</td>`
   const onHand = countOnHand(row.item)
   const settings =
     store === undefined

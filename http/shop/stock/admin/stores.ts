@@ -76,8 +76,8 @@ function addSection(isFirst: boolean, typed: FormValues): Html {
 function storesView({ shop, context }: AdminVisit, message: Content = '', typed: FormValues = {}): View {
   const stores = shop.node.stock.listStores()
   const pickups = tLink(
-    'To offer a pickup from a store, choose the store in a shipping rate under <a>Checkout</a>.',
-    '/admin/settings',
+    'To offer a pickup from a store, choose the store in a <a>shipping rate</a>.',
+    '/admin/shipping',
   )
   return headedView(t('Stores'), [
     context.req.query('done') === 'saved' && notice(t('Saved.')),

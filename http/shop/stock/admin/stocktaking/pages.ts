@@ -122,7 +122,7 @@ function startView(shop: AppContext, kind: TaskKind, typed: FormValues, message:
   const body = html`${breadcrumb(stockPath + toQueryString({ store }), t('Stock'))} ${pageHead(title)}
     <div class="stocktaking">
       ${kind !== 'move' && stockTabs(shop, taskHref(kind), { store })} ${message}
-      ${uploadForm(taskHref(kind), content, 'task')}
+      ${uploadForm(taskHref(kind), content)}
     </div>`
   return { title, body }
 }

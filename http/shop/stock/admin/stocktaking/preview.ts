@@ -152,6 +152,7 @@ export async function previewView(
           { count: changes },
         )
       : t('These goods were already booked on {day}, so nothing changes.', { day: report.receivedOn })
+  const skippedCount = listSkipped(report).length + reading.problems.length
   const canConfirm = kind === 'count' ? report.rows.length > 0 : changes > 0
   const form = uploadForm(
     confirmPath(task),
@@ -171,7 +172,11 @@ export async function previewView(
     task,
     quietScanBar(t('was not counted. Go back to scan more.')),
     notice(summary),
-    skippedWarning(listSkipped(report).length + reading.problems.length),
+    skippedWarning(skippedCount),
+    kind !== 'count' &&
+      canConfirm &&
+      skippedCount > 0 &&
+      paragraph(t('Correct them first. Once you confirm, you can add them only as a separate list.')),
     more,
     problemsSection(reading.problems),
     form,

@@ -112,7 +112,7 @@ export function cappedTable<Item>(
   heads: Cells,
   items: readonly Item[],
   toCells: (item: Item) => Cells,
-  style = 'figures',
+  style = 'stock-numbers',
 ): Content {
   const count = items.length - rowsShownMax
   const more = count > 0 ? mutedText(t('And {count, number} more.', { count })) : ''
@@ -133,7 +133,9 @@ function rowsTable(shop: AppContext, { kind }: Task, rows: readonly ReportRow[])
     )
   const heads = [t('Variant'), t('Expected'), t('Counted'), t('Available after')]
   return cappedTable(heads, rows, ({ variant, before = 0, units, quantity, orders, outcome }) => {
-    const links = orders?.map(({ id, number }) => html` ${textLink(`/admin/orders/${id}`, number)}`)
+    const links = orders?.map(
+      ({ id, number }) => html` <a class="nowrap" href="/admin/orders/${id}">${number}</a>`,
+    )
     const short = links && smallText(html`${t('Too few for these orders:')}${links}`, 'error')
     const delta = outcome === 'changed' && smallText(formatDelta(units - before))
     return [

@@ -73,46 +73,34 @@ function createScanList(section) {
 }
 
 /**
- * @param {WithData<'scope' | 'lookup' | 'discard'>} section
- * @param {FormWith<'rows' | 'draft'>} form
+ * @param {string} href
+ * @param {ScanDraft['pending'][number]} scan
  */
-function collectScans(section, form) {
-  const key = scanDraftPrefix + section.dataset.scope
-  const show = createScanList(section)
-  const keptFields = [...form.querySelectorAll('.field :is(input, select)')].map(
-    (one) => /** @type {HTMLInputElement} */ (one),
-  )
+async function lookUpScan(href, { code, other }) {
+  const url = new URL(href, location.href)
+  url.searchParams.set('code', code.slice(0, 500))
+  if (other !== undefined) url.searchParams.set('other', other.slice(0, 500))
+  const response = await fetch(url, { redirect: 'manual', signal: AbortSignal.timeout(lookupTimeoutMs) })
+  if (response.type === 'opaqueredirect') dispatchEvent(new Event('session-ended'))
+  if (!response.ok) throw new Error('no answer')
+  return /** @type {ScannedItem & { refusal?: string, isOther?: boolean }} */ (await response.json())
+}
+
+/**
+ * Takes the page's scans into a draft, and returns a function that looks up those that still wait for it.
+ * @param {string} key
+ * @param {string} href
+ * @param {(change: (draft: ScanDraft) => unknown) => void} update
+ */
+function queueScans(key, href, update) {
   let isLookingUp = false
   /** @type {string | null} The last scan that was refused, until staff scan again. No later success may hide it. */
   let refusedCode = null
 
   /**
-   * Changes the saved draft, which another tab may have changed too.
-   * @param {(draft: ScanDraft) => unknown} change
-   */
-  const update = (change) => {
-    const draft = readScanDraft(key)
-    change(draft)
-    draft.revision += 1
-    localStorage.setItem(key, JSON.stringify(draft))
-    show(draft)
-  }
-
-  /** @param {ScanDraft['pending'][number]} scan */
-  const lookUp = async ({ code, other }) => {
-    const url = new URL(section.dataset.lookup, location.href)
-    url.searchParams.set('code', code.slice(0, 500))
-    if (other !== undefined) url.searchParams.set('other', other.slice(0, 500))
-    const response = await fetch(url, { redirect: 'manual', signal: AbortSignal.timeout(lookupTimeoutMs) })
-    if (response.type === 'opaqueredirect') dispatchEvent(new Event('session-ended'))
-    if (!response.ok) throw new Error('no answer')
-    return /** @type {ScannedItem & { refusal?: string, isOther?: boolean }} */ (await response.json())
-  }
-
-  /**
    * @param {ScanDraft} draft
    * @param {ScanDraft['pending'][number]} scan
-   * @param {Awaited<ReturnType<typeof lookUp>>} found
+   * @param {Awaited<ReturnType<typeof lookUpScan>>} found
    */
   const settle = (draft, scan, { refusal, isOther, variant, title, sku, onHand }) => {
     if (draft.pending[0]?.id !== scan.id) return
@@ -141,7 +129,7 @@ function collectScans(section, form) {
     for (let scan; (scan = readScanDraft(key).pending[0]);) {
       const oldest = scan
       try {
-        const found = await lookUp(oldest)
+        const found = await lookUpScan(href, oldest)
         update((draft) => settle(draft, oldest, found))
       } catch {
         if (!isReported) reportScan('delayed', oldest.code)
@@ -164,6 +152,59 @@ function collectScans(section, form) {
     },
   })
 
+  return lookUpPending
+}
+
+/**
+ * Puts the scans into the form. Without any, a file that was chosen is sent instead.
+ * @param {SubmitEvent} event
+ * @param {FormWith<'rows' | 'draft'>} form
+ * @param {string} key
+ */
+function submitScans(event, form, key) {
+  const draft = readScanDraft(key)
+  if (event.submitter?.hasAttribute('formaction')) {
+    // Forget the file's reference, or the next delivery would begin with it.
+    if (draft.items.length + draft.pending.length === 0) localStorage.removeItem(key)
+    return
+  }
+  const hasFile = Boolean(form.querySelector('input[type=file]')?.value)
+  if (draft.pending.length > 0 || draft.items.length === 0) {
+    event.preventDefault()
+    if (draft.pending.length === 0 && hasFile)
+      setTimeout(() => form.querySelector('button[formaction]')?.click())
+    else reportScan(draft.pending.length > 0 ? 'pending' : 'empty')
+  }
+  form.elements.rows.value = JSON.stringify(
+    draft.items.map(({ variant, units, onHand }) => [variant, units, onHand]),
+  )
+  form.elements.draft.value = nameScanDraft(draft)
+}
+
+/**
+ * @param {WithData<'scope' | 'lookup' | 'discard'>} section
+ * @param {FormWith<'rows' | 'draft'>} form
+ */
+function collectScans(section, form) {
+  const key = scanDraftPrefix + section.dataset.scope
+  const show = createScanList(section)
+  const keptFields = [...form.querySelectorAll('.field :is(input, select)')].map(
+    (one) => /** @type {HTMLInputElement} */ (one),
+  )
+  /**
+   * Changes the saved draft, which another tab may have changed too.
+   * @param {(draft: ScanDraft) => unknown} change
+   */
+  const update = (change) => {
+    const draft = readScanDraft(key)
+    change(draft)
+    draft.revision += 1
+    localStorage.setItem(key, JSON.stringify(draft))
+    show(draft)
+  }
+
+  const lookUpPending = queueScans(key, section.dataset.lookup, update)
+
   form.addEventListener('input', ({ target }) => {
     const input = /** @type {HTMLInputElement} */ (target)
     const variant = input.closest('li')?.dataset.variant
@@ -185,21 +226,7 @@ function collectScans(section, form) {
     } else return
     scanInput?.focus()
   })
-  form.addEventListener('submit', (event) => {
-    if (event.submitter?.hasAttribute('formaction')) return
-    const draft = readScanDraft(key)
-    const hasFile = Boolean(form.querySelector('input[type=file]')?.value)
-    if (draft.pending.length > 0 || draft.items.length === 0) {
-      event.preventDefault()
-      if (draft.pending.length === 0 && hasFile)
-        setTimeout(() => form.querySelector('button[formaction]')?.click())
-      else reportScan(draft.pending.length > 0 ? 'pending' : 'empty')
-    }
-    form.elements.rows.value = JSON.stringify(
-      draft.items.map(({ variant, units, onHand }) => [variant, units, onHand]),
-    )
-    form.elements.draft.value = nameScanDraft(draft)
-  })
+  form.addEventListener('submit', (event) => submitScans(event, form, key))
 
   const restore = () => {
     const draft = readScanDraft(key)
@@ -216,11 +243,12 @@ function collectScans(section, form) {
   restore()
 }
 
-const scanSection = /** @type {WithData<'scope' | 'lookup' | 'discard'> | null} */ (
-  document.querySelector('.scans')
-)
+const scanSection = document.querySelector('.scans')
 if (scanSection !== null)
-  collectScans(scanSection, /** @type {FormWith<'rows' | 'draft'>} */ (scanSection.closest('form')))
+  collectScans(
+    /** @type {WithData<'scope' | 'lookup' | 'discard'>} */ (scanSection),
+    /** @type {FormWith<'rows' | 'draft'>} */ (scanSection.closest('form')),
+  )
 
 // Forget the scans that were just applied. If more have come since their preview, keep all.
 const appliedScans = document.querySelector('[data-applied-scans]')?.dataset.appliedScans

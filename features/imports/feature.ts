@@ -9,6 +9,7 @@ import { msg } from '#http/core/ui/i18n/admin.ts'
 import { addressesFeature } from '#http/shop/addresses/feature.ts'
 import { catalogFeature } from '#http/shop/catalog/feature.ts'
 import { dashboardFeature } from '#http/shop/dashboard/feature.ts'
+import { stockFeature } from '#http/shop/stock/feature.ts'
 import { importPages, importScript, importSubscribersButton } from './admin/pages.ts'
 import { importProblems } from './admin/problems.ts'
 import { importRoutes } from './api.ts'
@@ -24,6 +25,7 @@ export const importsFeature = defineFeature({
     languagesFeature,
     redirectsFeature,
     remoteImagesFeature,
+    stockFeature,
     subscribersFeature,
   ],
   routes: [importRoutes, importPages],

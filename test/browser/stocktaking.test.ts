@@ -80,7 +80,7 @@ describe('the stock pages', needs(chromium), () => {
       if (shots)
         await page.screenshot({ path: join(shots, `stocktaking-${width}-${name}.png`), fullPage: true })
       expect(await page.evaluate('document.documentElement.scrollWidth')).toBeLessThanOrEqual(width)
-      if (width === 390) expect(await findings(page)).toEqual([])
+      expect(width === 390 ? await findings(page) : []).toEqual([])
     }
     const submit = () => Promise.all([page.waitForEvent('load'), page.click('.confirm button')])
     await logInToAdmin(page)

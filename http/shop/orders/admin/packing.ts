@@ -103,7 +103,13 @@ function toView(message: string, isRefused: boolean, content: Content = '', orde
 function describeNextStep(order: OrderRecord, isAtCounter: boolean, hasReturn: boolean): [string, boolean] {
   if (isAtCounter)
     return [t('Ready for pickup. Check the name and the items, and mark it as collected.'), false]
-  if (hasReturn) return [t('This order has a return. Check its items, and go on below.'), false]
+  if (hasReturn)
+    return [
+      t(
+        'This order has a return. Check its items. They can be marked as arrived once they are refunded or exchanged.',
+      ),
+      false,
+    ]
   if (hasParcel(order) && isFullyShipped(order) && listShipments(order).length > 0)
     return [t('Don’t pack this order. It has left already. If it has come back, open it to refund it.'), true]
   return [t('Don’t pack this order. It is not ready to ship.'), true]
@@ -132,7 +138,8 @@ async function orderView(
   const cards = [pickup, returns]
   if (!isReadyToShip(shop, order) || !hasParcel(order) || isFullyShipped(order)) {
     const [message, isRefused] = describeNextStep(order, pickup !== '', returns.length > 0)
-    const customer = paragraph(tHtml('Customer: <strong>{name}</strong>', { name: formatCustomer(order) }))
+    const customer =
+      pickup && paragraph(tHtml('Customer: <strong>{name}</strong>', { name: formatCustomer(order) }))
     const content = [head, customer, listShipments(order).map(trackingLine), cards]
     return toView(error ?? message, isRefused || error !== undefined, content)
   }

@@ -61,6 +61,8 @@ test('the product feed has one item per variant of each active product, with a l
 test('a valid barcode is converted to a GTIN, and an item with any barcode is never marked as having no identifier', async () => {
   const { app } = await startShop()
   const gtins = {
+    '01234565': '012345000065',
+    '04252614': '042100005264',
     '36000291452': '036000291452',
     '0-306-40615-2': '9780306406157',
     'ISBN 978–0–306–40615–7': '9780306406157',

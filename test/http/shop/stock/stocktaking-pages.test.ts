@@ -38,7 +38,7 @@ async function upload(
   const request = {
     headers: clerk.headers(),
     type: encoded.headers.get('content-type')!,
-    body: await encoded.bytes(),
+    body: new Uint8Array(await encoded.arrayBuffer()),
   }
   return (await fetchFrom(app, `/admin/stock/${kind}/file`, request)).text
 }

@@ -63,7 +63,9 @@ export async function retryWhileReplicating<T>(change: () => Promise<T>, timeout
     } catch (error) {
       if (!(error instanceof ReplicationPendingError)) throw error
       if (performance.now() >= deadlineMs)
-        throw new CliError(`${error.message}. It is still a member; retry later`)
+        throw new CliError(
+          `${error.message}. It is still a member. \`souk status\` shows whether the change goes on; if not, retry later`,
+        )
       progress.show(error.message)
     }
   }

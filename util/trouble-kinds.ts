@@ -67,6 +67,7 @@ const kinds = {
   'backup-abandoned': allowingRestart(warning('other-backups')),
   unavailable: critical('missing-images'),
   replicating: { severity: 'info', page: 'replication-behind' },
+  removing: { severity: 'info', page: 'unfinished-removal' },
   certificate: warning('no-certificate'),
   alias: allowingRestart(warning('no-certificate')),
   delegation: allowingRestart(warning('delegation')),

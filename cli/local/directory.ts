@@ -107,7 +107,8 @@ export function claimDirectory(directory: string): void {
   const node = entries.find((entry) => /^n\d+$/.test(entry))
   if (node !== undefined) {
     throw new CliError(
-      `${directory} has no cluster.json, but ${node}; put it back, or delete ${directory} by hand`,
+      `${directory} has no cluster.json, but ${node}; put it back, or delete ${directory} by hand. ` +
+        'To start from a backup, use up --restore BACKUP instead of souk restore',
     )
   }
   chmodSync(directory, 0o700)
@@ -128,11 +129,12 @@ export function checkFormat(directory: string): void {
 }
 
 /** Deletes the launcher's files from the data directory, and nothing else. */
-export function deleteData(directory: string): void {
+export function deleteData(directory: string, { keepsSecrets = false } = {}): void {
   for (const entry of readdirSync(directory)) {
     // Keep `launcher.lock`. The caller holds that lock, and deleting the file would let a second launcher
     // take it.
     if (!ownEntry.test(entry) || entry === 'launcher.lock') continue
+    if (keepsSecrets && (entry === 'cluster-secret' || entry === 'admin-token')) continue
     rmSync(join(directory, entry), { recursive: true, force: true })
   }
 }

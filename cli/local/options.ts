@@ -15,6 +15,7 @@ export const flags = {
   eligible: { value: 'K' },
   currency: { value: 'CODE' },
   extension: { value: 'FILE[,…]' },
+  restore: { value: 'BACKUP' },
   'copy-of': { value: 'BACKUP' },
   to: { value: 'TIME' },
   's3-endpoint': { value: 'URL' },
@@ -28,7 +29,7 @@ export const flags = {
   json: {},
 } as const
 
-/** The options that `--copy-of` passes on to the restore. */
+/** The options that `--copy-of` and `--restore` pass on to the restore. */
 const restoreOptions = ['to', 's3-endpoint', 's3-region', 's3-credentials-file', 'backup-key-file'] as const
 
 /** The commands that act on one node. */
@@ -77,7 +78,8 @@ export function parseOptions(args: readonly string[], env: NodeJS.ProcessEnv = {
   const { values, positionals } = splitCommandLine(flags, args)
   const {
     data = dataDefault,
-    'copy-of': copyOf = null,
+    'copy-of': copyOf,
+    restore,
     fresh = false,
     follow = false,
     yes = false,
@@ -90,11 +92,17 @@ export function parseOptions(args: readonly string[], env: NodeJS.ProcessEnv = {
   if (follow && command.kind !== 'logs') throw new UsageError('--follow is only valid with logs')
   if (yes && command.kind !== 'remove' && command.kind !== 'wipe')
     throw new UsageError('--yes is only valid with remove and wipe')
-  if (copyOf !== null && (command.kind !== 'up' || values.currency !== undefined))
-    throw new UsageError('--copy-of is only valid with up, and a copy keeps its currency')
+  if (copyOf !== undefined && restore !== undefined)
+    throw new UsageError('--copy-of and --restore: give only one')
+  const source = copyOf ?? restore
+  const backup = source === undefined ? null : { source, isCopy: copyOf !== undefined }
+  if (backup !== null && (command.kind !== 'up' || values.currency !== undefined))
+    throw new UsageError(
+      `${backup.isCopy ? '--copy-of' : '--restore'} is only valid with up, and the shop keeps its currency`,
+    )
   const passedOn = restoreOptions.filter((name) => values[name] !== undefined)
-  if (copyOf === null && passedOn.length > 0)
-    throw new UsageError(`--${passedOn[0]} is only valid with --copy-of`)
+  if (backup === null && passedOn.length > 0)
+    throw new UsageError(`--${passedOn[0]} is only valid with --copy-of or --restore`)
   if (data === '') throw new UsageError('--data needs a directory')
   return {
     command,
@@ -105,7 +113,8 @@ export function parseOptions(args: readonly string[], env: NodeJS.ProcessEnv = {
     currency: parseCurrency(values.currency ?? (env['SOUK_CURRENCY'] || undefined)),
     /** Absolute paths. They replace those in cluster.json, unless the option is omitted. */
     extensions: values.extension?.split(',').flatMap((file) => (file === '' ? [] : resolve(file))),
-    copyOf,
+    /** The backup of `--copy-of` or `--restore`. */
+    backup,
     restoreArguments: passedOn.map((name) => `--${name}=${values[name]}`),
     fresh,
     sample: values['no-sample'] !== true,

@@ -6,7 +6,6 @@ import { targetVoterCount } from '#server/local.ts'
 import { seePage } from '#util/pages.ts'
 import { getCaller, progress } from './caller.ts'
 import { retire } from './commands.ts'
-import { createCopy } from './copy.ts'
 import {
   checkCurrency,
   claimDirectory,
@@ -29,6 +28,7 @@ import { formatCommand, type Options } from './options.ts'
 import { waitForNodes } from './patience.ts'
 import { checkPorts } from './ports.ts'
 import { killNode, livePid } from './process.ts'
+import { checkBackup, restoreCluster } from './restore.ts'
 import { addSampleCollections } from './sample/collections.ts'
 import { addSampleLanguage } from './sample/language.ts'
 import { markSampleProducts, markSampleSettings } from './sample/marks.ts'
@@ -62,7 +62,7 @@ export async function up(options: Options, count: number | null): Promise<void> 
   }
   // Add new nodes if too few are left without the removed ones.
   if (members.length < (count ?? 0))
-    return up({ ...options, fresh: false, copyOf: null, extensions: undefined }, count)
+    return up({ ...options, fresh: false, backup: null, extensions: undefined }, count)
   await waitShop(directory, record)
   if (!isSamplePending(record)) return
   await withLock(directory, () => loadSample(directory))
@@ -73,12 +73,16 @@ export async function up(options: Options, count: number | null): Promise<void> 
  * Checks the files that the options name, before `--fresh` deletes anything, and before an option is saved.
  * @throws CliError
  */
-function checkFiles({ extensions = [], copyOf }: Options): void {
+function checkFiles({ extensions = [], backup }: Options): void {
   for (const file of extensions)
     if (!statSync(file, { throwIfNoEntry: false })?.isFile())
       throw new CliError(`--extension: there is no file ${file}; nothing was changed`)
-  if (copyOf !== null && !copyOf.startsWith('s3:') && !statSync(copyOf, { throwIfNoEntry: false }))
-    throw new CliError(`--copy-of: there is no backup at ${copyOf}; nothing was changed`)
+  if (
+    backup !== null &&
+    !backup.source.startsWith('s3:') &&
+    !statSync(backup.source, { throwIfNoEntry: false })
+  )
+    throw new CliError(`there is no backup at ${backup.source}; nothing was changed`)
 }
 
 /**
@@ -119,9 +123,12 @@ async function startAll(directory: string, options: Options, given: number | nul
   // Read the stored base port before `--fresh` deletes cluster.json, so that the new cluster uses the same
   // ports.
   const basePort = options.basePort ?? readRecord(directory)?.basePort ?? null
-  if (options.fresh) await deleteCluster(directory)
+  const { backup, fresh } = options
+  if (fresh && backup !== null) checkBackup(options, backup)
+  // A restored shop keeps its secrets, on which the links in its e-mails and its sessions depend.
+  if (fresh) await deleteCluster(directory, { keepsSecrets: backup?.isCopy === false })
   const count = given ?? readRecord(directory)?.nodes.length ?? countDefault
-  if (options.copyOf !== null) await createCopy(directory, { ...options, basePort }, options.copyOf)
+  if (backup !== null) await restoreCluster(directory, { ...options, basePort }, backup)
   const stored = readRecord(directory) ?? newRecord({ ...options, basePort })
   checkCurrency(directory, stored.currency, options.currency)
   const { extensions } = options
@@ -158,13 +165,13 @@ async function bootstrap(directory: string, before: ClusterRecord, count: number
   await waitReady(readyWaitUpMs, ...nodes)
 }
 
-async function deleteCluster(directory: string): Promise<void> {
+async function deleteCluster(directory: string, options: { readonly keepsSecrets: boolean }): Promise<void> {
   const record = readRecord(directory)
   if (record !== null) {
     progress(`deleting the cluster in ${directory}`)
     await Promise.all(listNodes(directory, record).map(killNode))
   }
-  deleteData(directory)
+  deleteData(directory, options)
 }
 
 /** Serializes the term, primary, voters and members, on which all nodes must converge. */

@@ -208,7 +208,7 @@ export function wireCore(options: Options): { core: Core; background: object[] }
     background: [
       [members, discovery, admission, failureDetector, announcer, primaryTracker, raftDriver, reconciler],
       [homes, rebalancer, scrubber, links, fence, siblings, cluster.changes, upgrades],
-      [slowness, primaryPlacement],
+      [slowness, primaryPlacement, control],
     ].flat(),
   }
 }

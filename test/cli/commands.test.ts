@@ -142,6 +142,8 @@ test('`souk remove` and `souk drain` wait until every other member has a copy of
   await expect(souk('remove', 'n2', '--wait', '0s', ...there)).rejects.toThrow(
     'n3 (images: 1 of 1 left). It is still a member',
   )
+  expect(api.cluster.view().members[1]).toMatchObject({ node: 'n2', removing: true })
+  await api.cluster.cancelRemoval(cluster.host('n2').name)
   await expect(souk('drain', 'n2', '--wait', '0s', ...there)).rejects.toThrow('is still being copied to n3')
   resume.resolve()
   expect((await souk('drain', 'n2', '--wait', '1m', ...there)).text).toBe('n2 is drained.')

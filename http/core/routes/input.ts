@@ -448,11 +448,18 @@ export function readHeader(context: Context, name: string): string | undefined {
   return Array.isArray(value) ? value.join(', ') : value
 }
 
+/**
+ * Returns an ETag as Souk has sent it. A proxy that compresses a response marks its ETag: nginx as `W/"6"`, and
+ * Caddy and Apache as `"6-gzip"`. The resource is the same, so such an ETag also counts in If-Match.
+ */
+export function toOwnEtag(tag: string): string {
+  return tag.trim().replaceAll(/^W\/|-(gzip|br|zstd|deflate)(?="$)/g, '')
+}
+
 /** Returns whether an If-None-Match header matches `etag`, by weak comparison (RFC 9110, section 13.1.2). */
 export function matchesEtag(ifNoneMatch: string | undefined, etag: string | undefined): boolean {
   if (ifNoneMatch === undefined || etag === undefined) return false
-  const toOpaque = (tag: string): string => tag.trim().replace(/^W\//, '')
-  return ifNoneMatch.split(',').some((tag) => tag.trim() === '*' || toOpaque(tag) === toOpaque(etag))
+  return ifNoneMatch.split(',').some((tag) => tag.trim() === '*' || toOwnEtag(tag) === toOwnEtag(etag))
 }
 
 /** The parts of Node's request that identify the client. */

@@ -4,7 +4,7 @@ import type { Context } from 'hono'
 import { z } from 'zod'
 import type { AppContext } from '#http/core/context.ts'
 import { hasErrorCode, SoukError } from '#util/errors.ts'
-import { matchesEtag, readHeader } from './input.ts'
+import { matchesEtag, readHeader, toOwnEtag } from './input.ts'
 import { writeProblems } from './problems.ts'
 
 /** The `headers` of an endpoint that evaluates If-Match. */
@@ -31,7 +31,7 @@ export function toEtagHeader(revision: number | string): { ETag: string } {
  * never matches.
  */
 export function readIfMatch(context: Context): number | null {
-  const tag = context.req.header('if-match')?.trim() ?? '*'
+  const tag = toOwnEtag(context.req.header('if-match') ?? '*')
   return tag === '*' ? null : Number(/^"(\d{1,15})"$/.exec(tag)?.[1] ?? unmatchedRevision)
 }
 

@@ -280,6 +280,8 @@ export function createServerAt(shop: AppContext, address: Address) {
             server.emit('connection', socket),
           ),
         isReady: () => shop.node.cluster.ready().ready,
+        isRemoved: () => shop.node.cluster.ready().isRemoved,
+        closeIdleConnections: () => server.closeIdleConnections(),
         logger: shop.logger,
       })
       shared.start()

@@ -1,5 +1,5 @@
 import { once } from 'node:events'
-import { isIPv6, type Server } from 'node:net'
+import { isIPv6, type Server, type Socket } from 'node:net'
 import type { Logger } from '#util/clock.ts'
 import { closePort } from './graceful-shutdown.ts'
 
@@ -11,6 +11,9 @@ type SharedPortOptions = {
   /** Creates a TCP server that passes its connections to the HTTP server. */
   readonly createListener: () => Server
   readonly isReady: () => boolean
+  readonly isRemoved: () => boolean
+  /** Closes the connections of the HTTP server on which no request is in flight. */
+  readonly closeIdleConnections: () => void
   readonly logger: Logger
   /** Whether to use SO_REUSEPORT. Without it, only one node can listen at a time. */
   readonly reusePort: boolean
@@ -35,6 +38,7 @@ export class SharedPort {
   readonly #options: SharedPortOptions
   #canShare: boolean
   #listener: Server | null = null
+  readonly #connections = new Set<Socket>()
   #readyAtMs = -Infinity
   #hasLoggedFailure = false
   #closed: Promise<void> | null = null
@@ -60,12 +64,23 @@ export class SharedPort {
   async #poll(): Promise<void> {
     const nowMs = performance.now()
     if (this.#options.isReady()) this.#readyAtMs = nowMs
-    const isWanted = nowMs - this.#readyAtMs < unreadyMs
-    if (!isWanted) await this.#release()
+    const isWanted = nowMs - this.#readyAtMs < unreadyMs && !this.#options.isRemoved()
+    if (!isWanted) await this.#release().then(() => this.#dismissClients())
     else if (this.#listener === null) await this.#open()
     if (this.#closed !== null) return
     const nextMs = this.#listener === null ? pollIntervalMs : listeningPollIntervalMs
     this.#timer = setTimeout(() => this.start(), nextMs).unref()
+  }
+
+  /**
+   * Makes the port's clients connect again, and so to a node that serves. A removed node gives the requests in
+   * flight a few seconds, and then also ends its event streams, which would never get another event.
+   */
+  #dismissClients(): void {
+    if (this.#connections.size === 0) return
+    this.#options.closeIdleConnections()
+    if (this.#options.isRemoved() && performance.now() - this.#readyAtMs > unreadyMs)
+      for (const socket of this.#connections) socket.destroy()
   }
 
   async #release(): Promise<void> {
@@ -76,7 +91,9 @@ export class SharedPort {
 
   async #open(): Promise<void> {
     const { address, createListener, logger } = this.#options
-    const listener = createListener()
+    const listener = createListener().on('connection', (socket) => {
+      this.#connections.add(socket.once('close', () => this.#connections.delete(socket)))
+    })
     try {
       listener.listen({ ...address, reusePort: this.#canShare })
       await once(listener, 'listening')

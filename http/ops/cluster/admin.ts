@@ -11,7 +11,7 @@ import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import type { View } from '#http/core/ui/layouts/layout.ts'
 import type { NodeApi } from '#node/api.ts'
 import type { MemberStatus } from '#node/ops/monitoring/status.ts'
-import { ignoreNotFound, notFound } from '#util/errors.ts'
+import { isSoukError, notFound } from '#util/errors.ts'
 import { parseNodeName, type NodeName } from '#util/ids.ts'
 import { confirmField } from './api/schemas.ts'
 
@@ -65,14 +65,17 @@ const actions = {
       'The node is removed once its images are replicated and the cluster can do without its vote. Keep it running until its own cluster page says to stop it. It can rejoin only with an empty data directory, so don’t remove a node that you plan to restart.',
     ),
     warn: warnOfFewVoters,
-    // A second click finds the member, but the first request may remove it meanwhile.
     run: (cluster, node, confirm) =>
-      cluster.removeMember(node, confirm !== undefined, confirm === 'data-loss').catch(ignoreNotFound),
+      cluster.removeMember(node, confirm !== undefined, confirm === 'data-loss').catch((error: unknown) => {
+        // The cluster page shows the progress of a removal that goes on by itself.
+        const isGoingOn = cluster.view().members.some((member) => member.node === node && member.removing)
+        if (!isGoingOn || !isSoukError(error) || !('awaitedBy' in error.data)) throw error
+      }),
   },
   keep: {
     title: msg('Cancel the removal of {node}'),
-    effect: msg('The node stays a member, and is eligible to vote again.'),
-    run: (cluster, node) => cluster.patchMember(node, { eligible: true }),
+    effect: msg('The node stays a member, and may vote as before.'),
+    run: (cluster, node) => cluster.cancelRemoval(node),
   },
 } as const satisfies Readonly<Record<string, Action>>
 

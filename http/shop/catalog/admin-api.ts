@@ -1,7 +1,7 @@
 import { z } from '@hono/zod-openapi'
 import { largeJsonSizeBytesMax } from '#http/core/limits.ts'
 import { administrator, type AdminRequest } from '#http/core/routes/endpoint.ts'
-import { computeCommandId, idempotencyKey, requireSameAsPath } from '#http/core/routes/input.ts'
+import { computeCommandId, idempotencyKey, requireSameAsPath, toOwnEtag } from '#http/core/routes/input.ts'
 import { lookupProblems } from '#http/core/routes/problems.ts'
 import { changeHeaders, pageQuery } from '#http/core/routes/request-schemas.ts'
 import { createListSchema } from '#http/core/routes/response-schemas.ts'
@@ -29,14 +29,14 @@ import { serializeProductList, toAudience, toProductResponse } from './serialize
  * write fail.
  */
 function parseEtag(tag: string): number | null {
-  const digits = /^"(\d{1,15})(?:-[0-9a-f]{12})?"$/.exec(tag)?.[1]
+  const digits = /^"(\d{1,15})(?:-[0-9a-f]{12})?"$/.exec(toOwnEtag(tag))?.[1]
   return digits === undefined ? null : Number(digits)
 }
 
 /**
  * Converts If-Match and If-None-Match (RFC 9110, 13.1.1 and 13.1.2) to a change's precondition. A change can
  * require only one version. So if If-Match lists several ETags, this picks the one that matches the product's
- * current version on this node, or else the first. A weak or unrecognized ETag becomes version 0, which never
+ * current version on this node, or else the first. An unrecognized ETag becomes version 0, which never
  * matches.
  */
 function parsePrecondition({ shop, context }: AdminRequest, handle: Handle): Pick<ProductChange, 'ifMatch'> {

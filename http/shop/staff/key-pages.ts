@@ -7,11 +7,11 @@ import { keyField } from '#http/core/routes/request-schemas.ts'
 import { seeSecret } from '#http/core/routes/shown-once.ts'
 import { breadcrumb, relativeTime } from '#http/core/ui/admin-components.ts'
 import { listTable, pageHead } from '#http/core/ui/admin-lists.ts'
-import { submitButton, textLink } from '#http/core/ui/components.ts'
+import { badge, submitButton, textLink, warningNotice } from '#http/core/ui/components.ts'
 import { Editor } from '#http/core/ui/forms/editor.ts'
 import { section, untitledSection, type Content } from '#http/core/ui/forms/fields.ts'
 import { confirmButton } from '#http/core/ui/forms/form-page.ts'
-import { getAdminLanguage, msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
+import { getAdminLanguage, msg, t, tHtml, tLink } from '#http/core/ui/i18n/admin.ts'
 import { toLastInstant } from '#http/core/ui/i18n/days.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import type { ApiKey, PutKeyResult } from '#node/shop/staff/api-key.ts'
@@ -66,18 +66,24 @@ function seeNewKey(request: AppRequest, { key: { name }, secret }: PutKeyResult)
 }
 
 function listHtml(shop: AppContext, form: Html, message: Content): Html {
+  const suspended = new Set(shop.people.listSuspendedKeys().map(({ name }) => name))
+  const notice = tLink(
+    'The shop was restored. The suspended keys work again when you <a>confirm the staff and the API keys</a>.',
+    '/admin/staff',
+  )
   const rows = shop.apiKeys
     .list()
     .toSorted((one, other) => one.name.localeCompare(other.name, 'en'))
     .map((key) => [
-      html`${textLink(keyHref(key), key.name)}${creatorHtml(shop, key)}`,
+      html`${textLink(keyHref(key), key.name)}
+      ${suspended.has(key.name) && badge(t('Suspended'))}${creatorHtml(shop, key)}`,
       nameRole(key.role),
       lastUseText(shop, key),
       expiryText(shop, key),
     ])
   const heads = [t('Name'), t('Role'), t('Last used'), t('Expires')]
   return html`<h1>${t('API keys')}</h1>
-    ${message}
+    ${message} ${suspended.size > 0 && warningNotice(notice)}
     <div class="columns">
       <section>${listTable('list', heads, rows, t('No API keys yet.'))}</section>
       ${section(t('New key'), form)}

@@ -1,5 +1,6 @@
 /** The commands that create a cluster and change its members. */
 
+import { isEqual } from 'es-toolkit/predicate'
 import { z } from 'zod'
 import { command } from '#node/core/log/commands.ts'
 import { findLevelRefusal } from '#node/core/log/feature-level.ts'
@@ -7,7 +8,13 @@ import { succeeded, failed, effect, type ApplyOutcome } from '#node/core/log/out
 import { watch, type Describe } from '#util/audit.ts'
 import { memberIdSchema } from '#util/id-schemas.ts'
 import type { LogIndex, MemberId } from '#util/ids.ts'
-import { memberJoinSchema, memberRecordSchema, type MemberJoin, type MemberRecord } from './member.ts'
+import {
+  memberJoinSchema,
+  memberRecordSchema,
+  removalSchema,
+  type MemberJoin,
+  type MemberRecord,
+} from './member.ts'
 import type { ClusterRows } from './members-table.ts'
 
 /** Reports that the member list has changed. */
@@ -36,7 +43,7 @@ function saveMember(tables: ClusterRows, member: MemberRecord, index: LogIndex):
 
 function isSameMember(a: MemberRecord, b: MemberRecord): boolean {
   const fields = Object.keys(memberRecordSchema.shape) as (keyof MemberRecord)[]
-  return fields.every((field) => a[field] === b[field])
+  return fields.every((field) => isEqual(a[field], b[field]))
 }
 
 /** The body of `cluster.create`. Modules extend it with `fields`. */
@@ -98,6 +105,7 @@ function applyMemberJoin(tables: ClusterRows, join: MemberJoin, index: LogIndex)
     joinedIndex: existing?.joinedIndex ?? index,
   }
   if (existing?.weight !== undefined) member.weight = existing.weight
+  if (existing?.removal !== undefined) member.removal = existing.removal
   if (inherited?.preferred === true) member.preferred = true
   if (inherited?.ineligibleByChoice === true) member.ineligibleByChoice = true
   if (existing !== undefined && replaced === undefined && isSameMember(existing, member))
@@ -160,6 +168,8 @@ export const updateMember = command('member.update', {
     // An operator's new capacity overrides any automatic reduction for overload, so reset the weight to its
     // default of 1.
     if (update.capacity !== undefined) delete member.weight
+    // An operator who decides whether the member may vote wants to keep the member.
+    if (update.eligible !== undefined) delete member.removal
     if (update.eligible === false) member.ineligibleByChoice = true
     if (update.eligible === true) delete member.ineligibleByChoice
     if (update.replaceable === true) member.replaceable = true
@@ -172,11 +182,16 @@ export const updateMember = command('member.update', {
 
 /**
  * Makes a member ineligible to vote, and requires confirmation if only one eligible member would remain. The
- * check runs in the state machine because only the log serializes concurrent requests.
+ * check runs in the state machine because only the log serializes concurrent requests. With `removal`, it also
+ * records that the member is to be removed.
  */
 export const retireMember = command('member.retire', {
   level: 1,
-  body: z.object({ id: memberIdSchema, confirmed: z.boolean() }),
+  body: z.object({
+    id: memberIdSchema,
+    confirmed: z.boolean(),
+    removal: removalSchema.pick({ acceptsDataLoss: true }).optional(),
+  }),
   apply(tables: ClusterRows, retire, { index }) {
     const members = tables.members.all()
     const before = members.find(({ id }) => id === retire.id)
@@ -188,10 +203,12 @@ export const retireMember = command('member.retire', {
       return failed('needs-confirmation', `committed data would be on one disk, that of ${left[0]?.node}`, {
         confirm: 'one-disk',
       })
-    if (!before.eligible) return succeeded({ member: before })
     const member: MemberRecord = { ...before, eligible: false }
     // A recovery makes its survivor eligible, but leaves the mark of an earlier choice.
-    delete member.ineligibleByChoice
+    if (before.eligible) delete member.ineligibleByChoice
+    if (retire.removal !== undefined)
+      member.removal = { ...retire.removal, wasEligible: before.removal?.wasEligible ?? before.eligible }
+    if (isSameMember(before, member)) return succeeded({ member: before })
     return saveMember(tables, member, index)
   },
   audit: watchMember,
@@ -251,14 +268,19 @@ export const completeHandOff = command('member.complete-hand-off', {
   },
 })
 
-/** Removes a member permanently: its id can never join again. */
+/**
+ * Removes a member permanently: its id can never join again. With `isRecorded`, it fails if the member's recorded
+ * removal was canceled meanwhile.
+ */
 export const removeMember = command('member.remove', {
   level: 1,
-  body: z.object({ id: memberIdSchema }),
-  apply(tables: ClusterRows, { id }, { index }) {
+  body: z.object({ id: memberIdSchema, isRecorded: z.literal(true).optional() }),
+  apply(tables: ClusterRows, { id, isRecorded }, { index }) {
     const members = tables.members.all()
     const member = members.find((each) => each.id === id)
     if (member === undefined) return failed('not-found', 'no such member')
+    if (isRecorded && (member.removal === undefined || member.eligible))
+      return failed('conflict', `the removal of ${member.node} was canceled`)
     if (members.length === 1) return failed('conflict', 'the last member cannot be removed')
     if (isLastEligible(members, id)) return failed('conflict', 'the last eligible member cannot be removed')
     if (member.level === tables.clusterLevel()?.level) noteReleaseChange(tables)

@@ -10,6 +10,7 @@ import {
   hasErrorCode,
   isSoukError,
   assert,
+  ignoreExpected,
   ignoreNotFound,
   rethrowAfterSideEffect,
   conflict,
@@ -17,10 +18,11 @@ import {
 } from '#util/errors.ts'
 import type { MemberId, NodeName, Term } from '#util/ids.ts'
 import type { LogLevel } from '#util/log-level.ts'
-import { pause, noPrimary, withTimeout } from '#util/timing.ts'
+import { pause, noPrimary, repeatingTask, withTimeout } from '#util/timing.ts'
 import { preferMember, removeMember, retireMember, updateMember } from './commands.ts'
 import type { FailureDetector } from './failure-detector.ts'
 import type { Admission } from './joining/admission.ts'
+import { removalLevel, type MemberRecord } from './member.ts'
 import type { Members } from './members.ts'
 import { confirmClocksRpc, joinRpc, logLevelRpc, transferPrimaryRpc } from './messages.ts'
 import { checkDrain, checkRetirement, checkTransfer, type ClusterSituation } from './operator-checks.ts'
@@ -51,6 +53,13 @@ const failureDetectionMs = 4_000
 /** The timeout of the RPC that sets a member's log level. Short, because its handler does no I/O. */
 const logLevelTimeoutMs = 2_000
 
+/** How often the primary tries to finish a recorded removal. */
+const finishIntervalMs = 2_000
+
+function isAwaitingCopy(error: unknown): error is SoukError {
+  return isSoukError(error) && 'awaitedBy' in error.data
+}
+
 /** The fields of a member that an operator can change. */
 export type MemberPatch = { eligible?: boolean; draining?: boolean; capacity?: number; replaceable?: boolean }
 
@@ -74,6 +83,8 @@ export class ClusterControlService {
   readonly #options: ClusterControlOptions
   /** Emitted when an operator sets this node's log level. */
   readonly logLevelRequested = new Emitter<[level: LogLevel]>()
+  /** The members whose latest removal at this node has failed with `awaitedBy`. */
+  readonly #awaitedRemovals = new Map<NodeName, MemberId>()
   #explainLostQuorum: (() => string | null) | null = null
 
   constructor(options: ClusterControlOptions) {
@@ -199,7 +210,8 @@ export class ClusterControlService {
     try {
       await this.#options.rpc.request(id, logLevelRpc, { level }, { timeoutMs: logLevelTimeoutMs })
     } catch (error) {
-      if (isSoukError(error) && error.data['notSent'] === true) throw conflict(`${node} can't be reached`)
+      if (isSoukError(error) && error.data['notSent'] === true)
+        throw conflict(`the node ${node} can't be reached`)
       throw error
     }
   }
@@ -224,45 +236,92 @@ export class ClusterControlService {
     const { clock, failureDetector } = this.#options
     const deadlineMs = clock.monotonicMs() + failureDetectionMs
     while (failureDetector.alive(id)) {
-      if (clock.monotonicMs() >= deadlineMs) throw conflict(`${node} is alive; stop it first`)
+      if (clock.monotonicMs() >= deadlineMs) throw conflict(`the node ${node} is alive; stop it first`)
       await pause(clock, pollIntervalMs)
     }
   }
 
   /**
    * Removes a member permanently, once it is no longer a voter. Flags and errors are as for `patchMember`.
-   * Only after `outcome-unknown`, or `conflict` with `awaitedBy`, may the removal be left unfinished.
+   * Only after `outcome-unknown`, or `conflict` with `awaitedBy`, may the removal be left unfinished. The
+   * primary then finishes it, unless the cluster's feature level is too low to record it.
    */
   async removeMember(node: NodeName, confirmed = false, acceptsDataLoss = false): Promise<void> {
+    const { admission, log, members } = this.#options
+    // A caller repeats its request after `awaitedBy`, and the primary may have finished the removal meanwhile.
+    const awaited = this.#awaitedRemovals.get(node)
+    this.#awaitedRemovals.delete(node)
+    if (awaited !== undefined && members.isRemoved(awaited) && members.byName(node) === null) return
     const id = this.#memberId(node)
-    const { admission, members } = this.#options
+    const isRecorded = log.supports({ level: removalLevel })
     // This wait asks every member, so the check after it also knows of a member that has only just died.
-    await waitUntilDispensable(this.#options, { id, node }, acceptsDataLoss)
+    const copying = await waitUntilDispensable(this.#options, { id, node }, acceptsDataLoss).catch(
+      (error: unknown) => (isRecorded && isAwaitingCopy(error) ? error : Promise.reject(error)),
+    )
+    const before = members.get(id)
+    if (before === null) return
     checkRetirement(this.#situation(), id)
-    const wasEligible = members.get(id)?.eligible === true
-    await this.#propose(retireMember, { id, confirmed })
-    const failUnfinished = (error: unknown): never =>
-      rethrowAfterSideEffect(`the removal of ${node} has begun`, error)
+    const version = members.version()
+    try {
+      const removal = isRecorded ? { removal: { acceptsDataLoss } } : {}
+      await this.#propose(retireMember, { id, confirmed, ...removal }, { waitLocal: isRecorded })
+      if (copying) throw copying
+      await this.#finishRemoval(before, { acceptsDataLoss, isRecorded })
+    } catch (error) {
+      if (isAwaitingCopy(error)) this.#awaitedRemovals.set(node, id)
+      // The primary, or a second request, may have been faster.
+      ignoreNotFound(error)
+    }
+    if (members.get(id) !== null || members.version() <= version)
+      await admission.fetchFromPrimary(transferTimeoutMs)
+  }
+
+  /** Waits until the retired member can be spared, and removes it. `before` is its record before this request. */
+  async #finishRemoval(
+    before: MemberRecord,
+    { acceptsDataLoss, isRecorded }: { readonly acceptsDataLoss: boolean; readonly isRecorded: boolean },
+  ): Promise<void> {
+    const { id, node, eligible } = before
+    const failUnfinished = (error: unknown): never => {
+      if (hasErrorCode(error, 'not-found')) throw error
+      return rethrowAfterSideEffect(`the removal of ${node} has begun`, error)
+    }
     try {
       await this.#waitUntilReplaced(id)
       // Check again for data that only this member has. The member has kept accepting uploads while another
       // member took over its vote.
-      await waitUntilDispensable(this.#options, { id, node }, acceptsDataLoss)
+      await waitUntilDispensable(this.#options, before, acceptsDataLoss)
     } catch (error) {
-      // Undo the first step, unless members are still copying data. The caller then repeats the request, and
+      // Undo this request's first step, unless members are still copying data. The removal then goes on, and
       // undoing would throw the progress away.
-      if (wasEligible && !(isSoukError(error) && 'awaitedBy' in error.data))
-        await this.#propose(updateMember, { id, eligible: true }).catch(ignoreNotFound).catch(failUnfinished)
+      const hasBegunIt = eligible || (isRecorded && before.removal === undefined)
+      if (hasBegunIt && !isAwaitingCopy(error))
+        await this.#propose(updateMember, { id, eligible }).catch(failUnfinished)
       throw error
     }
-    const version = members.version()
     // A failure of this step is not undone, because the command may yet commit, and would then remove a
     // voter.
-    await this.#propose(removeMember, { id }, { waitLocal: true }).catch((error: unknown) => {
-      if (hasErrorCode(error, 'not-found')) throw error
-      failUnfinished(error)
-    })
-    if (members.version() <= version) await admission.fetchFromPrimary(transferTimeoutMs)
+    await this.#propose(removeMember, { id, ...(isRecorded && { isRecorded }) }, { waitLocal: true }).catch(
+      failUnfinished,
+    )
+  }
+
+  /** Cancels a removal that has not finished. The member may vote again, if it could before. */
+  async cancelRemoval(node: NodeName): Promise<void> {
+    const { removal } = this.#options.members.get(this.#memberId(node))!
+    await this.patchMember(node, { eligible: removal?.wasEligible ?? true })
+  }
+
+  start(): void {
+    repeatingTask(this.#options, finishIntervalMs, () => this.#finishRecorded(), 'finishing a removal failed')
+  }
+
+  /** Lets the primary finish the recorded removals that no request is waiting for any more. */
+  async #finishRecorded(): Promise<void> {
+    const { members, raftDriver } = this.#options
+    for (const member of raftDriver.isPrimary() ? members.list() : [])
+      if (member.removal !== undefined && !member.eligible)
+        await this.#finishRemoval(member, { ...member.removal, isRecorded: true }).catch(ignoreExpected)
   }
 
   #situation(): ClusterSituation {

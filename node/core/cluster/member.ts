@@ -7,6 +7,17 @@ import type { NodeName } from '#util/ids.ts'
 /** The name and public URL of a node. */
 export type NodeAddress = { readonly node: NodeName; readonly url: string }
 
+/** The feature level from which a removal is recorded, and so finishes by itself. */
+export const removalLevel = 5
+
+/** An operator's decision to remove a member. */
+export const removalSchema = z.object({
+  /** Whether the member was eligible to vote, which a cancellation restores. */
+  wasEligible: z.boolean(),
+  /** Whether the member may be removed while it is down and may have the only copy of some data. */
+  acceptsDataLoss: z.boolean(),
+})
+
 /** A member as stored in the replicated member list. */
 export const memberRecordSchema = z.object({
   id: memberIdSchema,
@@ -25,6 +36,8 @@ export const memberRecordSchema = z.object({
    * removal.
    */
   ineligibleByChoice: z.literal(true).optional(),
+  /** Set while the member is being removed. The primary finishes the removal as soon as that is safe. */
+  removal: removalSchema.optional(),
   draining: z.boolean(),
   /** The member's relative capacity. Its share of the users is proportional to this number. */
   capacity: z.number().min(0).max(1_000),
@@ -52,6 +65,7 @@ export type MemberRecord = z.infer<typeof memberRecordSchema>
 export const memberJoinSchema = memberRecordSchema.omit({
   joinedIndex: true,
   ineligibleByChoice: true,
+  removal: true,
   draining: true,
   weight: true,
   replaceable: true,

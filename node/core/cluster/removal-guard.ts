@@ -68,13 +68,14 @@ export async function waitUntilDispensable(
     if (unavailable === null && (pulling.length === 0 || (!isAlive && complete.length > 0))) return
     if (unavailable !== null && pulling.length === 0) {
       const message =
-        `${member.node} is down and may have the only copies of some data ` +
+        `the node ${member.node} is down and may have the only copies of some data ` +
         `(${unavailable}), which would be lost`
       throw new SoukError('needs-confirmation', message, { confirm: 'data-loss' })
     }
     if (clock.monotonicMs() >= deadlineMs) {
       const message =
-        `${member.node} may have data that other members are still copying: ` + formatReports(pulling)
+        `the node ${member.node} may have data that other members are still copying: ` +
+        formatReports(pulling)
       throw new SoukError('conflict', message, { awaitedBy: pulling.map(({ node }) => node) })
     }
   }

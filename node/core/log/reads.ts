@@ -334,7 +334,7 @@ export class VoterReads {
 
 function notServed(lastError: SoukError | null): SoukError {
   if (lastError?.code === 'overloaded') return lastError
-  return noPrimary('no voter could serve a linearizable read in time')
+  return noPrimary('too few of the shop’s servers respond, so this can’t be read now')
 }
 
 function invalidQuery(kind: string): SoukError {

@@ -1,5 +1,5 @@
-import { isDeepStrictEqual } from 'node:util'
 import { pickBy } from 'es-toolkit/object'
+import { isEqual } from 'es-toolkit/predicate'
 import type { Core } from '#node/core/core.ts'
 import { isDiskFull } from '#node/core/sqlite/disk-full.ts'
 import type { MemberId } from '#util/ids.ts'
@@ -124,7 +124,7 @@ export class AddressBook {
   }
 
   #store(next: StoredAddresses): void {
-    if (isDeepStrictEqual(next, this.#stored)) return
+    if (isEqual(next, this.#stored)) return
     this.#stored = next
     try {
       this.#core.stores.local.hostAddresses.set(next)

@@ -272,17 +272,17 @@ const issueTexts: Record<MemberIssueKind, (names: string, are: string) => IssueT
   dead: (names, are) => [
     `${names} ${are} dead`,
     `Start ${names}.`,
-    'If a machine is permanently lost: souk remove NODE.',
+    'If a machine is permanently lost: souk remove {node}.',
   ],
   silent: (names, are) => [
     `${names} ${are} unresponsive`,
     `Check the machine and the network of ${names}.`,
-    'If it is permanently lost: souk remove NODE.',
+    'If it is permanently lost: souk remove {node}.',
   ],
   stopped: (names, are) => [
     `${names} ${are} stopped`,
     `Start ${names}.`,
-    'If it will not return: souk remove NODE.',
+    'If it will not return: souk remove {node}.',
   ],
   'disk-full': (names, are) => [
     `${are === 'is' ? 'The disk' : 'The disks'} of ${names} ${are} full`,
@@ -342,7 +342,8 @@ function groupMemberIssues(input: MemberIssueInput, hasPrimary: boolean): Health
     if (nodes.length === 0) return []
     const are = nodes.length === 1 ? 'is' : 'are'
     const [what, advice, removal] = issueTexts[kind](formatList(nodes, 'and'), are)
-    const remedy = hasPrimary && removal !== undefined ? `${advice} ${removal}` : advice
+    const remedy =
+      hasPrimary && removal !== undefined ? `${advice} ${removal.replace('{node}', nodes[0]!)}` : advice
     return [{ kind, nodes, sentence: `${what}${describeImpact(kind, nodes, input)}.`, remedy }]
   })
 }

@@ -26,7 +26,7 @@ import { findSlowNodes } from './slow-nodes.ts'
 import { StatsHistory } from './stats-history.ts'
 import { createClusterApi } from './status.ts'
 import { createTroubleExchange } from './trouble-exchange.ts'
-import { findUnfinishedRemoval } from './unfinished-removal.ts'
+import { findRemovals, findUnfinishedRemoval } from './unfinished-removal.ts'
 
 /** What operators see of the cluster: its status and health, recent events, and the last hour of stats. */
 export const monitoringModule = defineModule({
@@ -49,6 +49,7 @@ export const monitoringModule = defineModule({
     watchClock(core, ports)
     watchDivergences(core)
     core.troubles.add(() => findSlowNodes(core))
+    core.troubles.add(() => findRemovals(core))
     core.troubles.addLocal(() => findUnfinishedRemoval(core))
     const cluster = createClusterApi({
       ...core,

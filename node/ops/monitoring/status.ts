@@ -81,6 +81,7 @@ export function createClusterApi(options: StatusOptions) {
       return describeMember(options, requireFound(members.byName(node), `${node} is no longer a member`))
     },
 
+    cancelRemoval: control.cancelRemoval.bind(control),
     confirmClocks: control.confirmClocks.bind(control),
     handOver: control.handOver.bind(control),
     removeMember: control.removeMember.bind(control),
@@ -152,12 +153,14 @@ function describeMember(options: StatusOptions, member: MemberRecord) {
     preferred: member.preferred === true,
     draining: member.draining || (info?.draining ?? false),
     replaceable: member.replaceable === true,
+    removing: member.removal !== undefined,
     capacity: member.capacity,
     zone: member.zone ?? null,
     capacityInUse: effectiveCapacity(member),
     catalogVersion: info?.catalogVersion ?? 0,
     catalogDigest: info?.catalogDigest ?? '',
-    users: info?.users ?? 0,
+    // The shoppers of a member that is down count at the members that take them over.
+    users: failureDetector.alive(id) ? (info?.users ?? 0) : 0,
     carts: carts?.carts ?? 0,
     undeliveredCarts: carts?.undeliveredCarts ?? 0,
     underReplicatedCarts: carts?.underReplicatedCarts ?? 0,

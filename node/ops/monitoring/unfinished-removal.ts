@@ -4,11 +4,12 @@ import type { Trouble } from '#util/troubles.ts'
 
 /**
  * Returns a trouble if this node is not eligible to vote, although no operator is known to have chosen that.
- * That is the state between the two steps of a removal. Only the node itself knows its `--not-eligible`.
+ * That is the state between the two steps of a removal that was not recorded. Only the node itself knows its `--not-eligible`.
  */
 export function findUnfinishedRemoval({ members, nodeConfig, selfId }: Core): Trouble[] {
   const self = members.get(selfId)
-  if (self === null || self.eligible || self.ineligibleByChoice || !nodeConfig.eligible) return []
+  if (self === null || self.eligible || self.ineligibleByChoice || self.removal || !nodeConfig.eligible)
+    return []
   const { node } = self
   return [
     {
@@ -20,4 +21,18 @@ export function findUnfinishedRemoval({ members, nodeConfig, selfId }: Core): Tr
       remedy: withValues('Finish the removal of {node} or cancel it, on the cluster page.', { node }),
     },
   ]
+}
+
+/** Returns a trouble for each member whose recorded removal is under way. */
+export function findRemovals({ members }: Core): Trouble[] {
+  return members
+    .list()
+    .filter(({ removal }) => removal !== undefined)
+    .map(({ node }) => ({
+      kind: 'removing',
+      nodes: [node],
+      sentence: withValues('{node} is being removed.', { node }),
+      remedy:
+        'The removal finishes by itself when the other nodes have its data and its vote. Keep the node running.',
+    }))
 }

@@ -61,7 +61,7 @@ describe('the command line', () => {
     expect(parseOptions([])).toEqual({
       command: { kind: 'up', count: null },
       data: '.souk',
-      copyOf: null,
+      backup: null,
       restoreArguments: [],
       basePort: null,
       eligible: null,

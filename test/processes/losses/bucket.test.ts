@@ -30,7 +30,7 @@ async function wipe(cluster: TestCluster): Promise<void> {
   for (const node of nodes) rmSync(join(cluster.directory, node), { recursive: true, force: true })
 }
 
-// Both servers would take twice as long, so only a soak uses both.
+// Each server takes as long as the others, so only a soak uses all of them.
 for (const kind of hasFullCases ? s3Kinds : (['seaweedfs'] as const))
   describe(`with ${kind}`, needs(s3Program(kind)), () => {
     let server: S3Server

@@ -386,7 +386,11 @@ export class Operators {
             const isGone = !this.#isListed(host) && this.#membersVersion() > listedInVersion
             if (error.code === 'not-found') return resolve(isGone ? 'done' : 'again')
             const isRefused = error.code === 'conflict' || error.code === 'needs-confirmation'
-            resolve(isRefused ? 'refused' : 'again')
+            // An earlier attempt may have recorded the removal, which then goes on by itself.
+            const isRecorded = this.#members().some(
+              ({ id, removal }) => id === host.id && removal !== undefined,
+            )
+            resolve(isRefused && !isRecorded ? 'refused' : 'again')
           },
         )
       })

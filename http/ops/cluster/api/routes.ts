@@ -149,7 +149,8 @@ export const clusterRoutes = [
   operators.delete('/api/admin/cluster/members/{node}', {
     ...memberChangeSpec,
     summary:
-      'Remove a member permanently. Returns `conflict` with `awaitedBy` while others still copy its data',
+      'Remove a member permanently. Returns `conflict` with `awaitedBy` while others still copy its data. ' +
+      'The removal then finishes by itself',
     response: 'Removed',
     handler: async ({ shop, context, query }) => {
       const node = pathId(context, 'node', parseNodeName, 'member')

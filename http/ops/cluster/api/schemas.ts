@@ -43,6 +43,7 @@ export const memberResponse = responseObject('Member', {
     .describe(
       'Its users are moving to other nodes: on request, or because its disk is full or its catalog is behind',
     ),
+  removing: z.boolean().describe('Whether its removal is under way, which finishes by itself'),
   replaceable: z.boolean().describe('Whether a new node may take over its name and membership'),
   capacity: z.number(),
   capacityInUse: z.number(),

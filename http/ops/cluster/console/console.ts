@@ -22,6 +22,8 @@ const eventsMax = 50
  * is normal while a node restarts.
  */
 const backlogNoticeMs = 60_000
+const rolesLegend =
+  'The primary decides each order, and the voters store it. An eligible node becomes a voter when one is needed.'
 const downKinds = new Set(['dead', 'silent', 'stopped'])
 
 /** Where the cart of the console's own visitor is. */
@@ -33,6 +35,8 @@ type ConsoleState = {
   readonly view: ClusterView
   readonly events: readonly ClusterEvent[]
   readonly nowMs: number
+  /** Whether the browser has opened the console at `localhost`. */
+  readonly isAtLocalhost: boolean
 }
 
 function healthHtml({ condition, faultTolerance }: ClusterView, state: string = condition.state): Html {
@@ -73,6 +77,7 @@ function computeDowntimeMs({ events, nowMs }: ConsoleState, { node, lastSeenMs }
 
 function stateText(snapshot: ConsoleState, member: MemberStatus): string {
   if (member.alive) {
+    if (member.removing) return 'being removed'
     if (member.draining) return 'draining'
     if (isHalfRemoved(snapshot.view, member)) return 'removal not finished'
     if (isTroubled(member)) return 'needs attention'
@@ -147,10 +152,10 @@ function renderNotes({ view }: ConsoleState, member: MemberStatus): Html[] {
 }
 
 function renderActions({ view }: ConsoleState, member: MemberStatus): Html[] {
-  const { node, alive, primary, voter, draining, replaceable, troubles } = member
+  const { node, alive, primary, voter, draining, removing, replaceable, troubles } = member
   const link = (action: string, label: string): Html =>
     html`<a href="/admin/cluster/${node}/${action}">${label}…</a> `
-  const isLeaving = isHalfRemoved(view, member)
+  const isLeaving = removing || isHalfRemoved(view, member)
   return [
     alive && voter && !primary && !draining && link('primary', 'Make primary'),
     alive && !draining && link('drain', 'Drain'),
@@ -158,7 +163,10 @@ function renderActions({ view }: ConsoleState, member: MemberStatus): Html[] {
     // problem, such as a full disk, resumes automatically.
     draining && troubles.every(({ kind }) => kind === 'replicating') && link('take', 'Undrain'),
     !alive && !replaceable && link('succeed', 'Replace'),
-    view.members.length > 1 && link('remove', isLeaving ? 'Finish removal' : 'Remove'),
+    // The removal of a member that is down may need the operator to accept the loss of its data.
+    view.members.length > 1 &&
+      !(removing && alive) &&
+      link('remove', isLeaving ? 'Finish removal' : 'Remove'),
     isLeaving && link('keep', 'Cancel removal'),
   ].filter((item) => item !== false)
 }
@@ -215,14 +223,23 @@ function detailsHtml(view: ClusterView): Html {
     Primary: primary?.node ?? 'none',
     Orders: orders === null ? 'not a voter' : orders.count.toLocaleString('en'),
     Catalog: `version ${catalog.version}`,
-    'Log applied': `${view.appliedIndex} of ${view.commitIndex}`,
-    Term: view.term,
+    'Log applied': `${view.appliedIndex} of the ${view.commitIndex} changes that the voters have agreed on`,
+    Term: `${view.term}, which rises with each election of a primary`,
     Replication: describeReplication(view),
     Backup: describeBackup(view),
     ...(upgrade.sentence !== null && { Release: upgrade.sentence }),
     ...(view.dns && { DNS: [view.dns, ...view.dns.formerHosts].map(({ sentence }) => sentence).join(' ') }),
     ...(certificate && { 'Certificate expires': certificate.expiresAt?.slice(0, 10) ?? 'none yet' }),
   })
+}
+
+/**
+ * Returns the URL of a member's console. A browser at `localhost` stays at that name, because its login does
+ * not hold for `127.0.0.1`.
+ */
+function toMemberUrl(shop: AppContext, { isAtLocalhost }: ConsoleState, member: MemberStatus): string {
+  const { url } = toVisibleAddress(shop, member)
+  return isAtLocalhost ? url.replace('//127.0.0.1:', '//localhost:') : url
 }
 
 function clusterHtml(shop: AppContext, snapshot: ConsoleState): Html {
@@ -232,8 +249,9 @@ function clusterHtml(shop: AppContext, snapshot: ConsoleState): Html {
     <h2>Nodes <small>${aliveCount} of ${view.members.length} up, as seen by ${view.node}</small></h2>
     ${paragraph(describeCart(cart), 'muted')}
     <div class="nodes">
-      ${view.members.map((member) => memberCard(snapshot, member, toVisibleAddress(shop, member).url))}
+      ${view.members.map((member) => memberCard(snapshot, member, toMemberUrl(shop, snapshot, member)))}
     </div>
+    ${paragraph(rolesLegend, 'muted')}
     <h2>Last hour</h2>
     ${chartsHtml(shop.node.statsHistory.read())}
     <h2>Events <small>times in UTC</small></h2>
@@ -250,19 +268,20 @@ function clusterHtml(shop: AppContext, snapshot: ConsoleState): Html {
 }
 
 /** Renders only the news of its removal on a removed node, which hears nothing more from the members. */
-function removedHtml(shop: AppContext, view: ClusterView): Html {
+function removedHtml(shop: AppContext, snapshot: ConsoleState): Html {
+  const { view } = snapshot
   const links = view.members.map(
-    (member) => html`${textLink(`${toVisibleAddress(shop, member).url}/cluster`, member.node)} `,
+    (member) => html`${textLink(`${toMemberUrl(shop, snapshot, member)}/cluster`, member.node)} `,
   )
   return html`${healthHtml(view, view.settled ? 'well' : 'troubled')}
     <p>See the cluster at one of its members: ${links}</p>`
 }
 
 /** Renders the operations console: cluster health, members, charts and recent events. */
-export function consoleView(shop: AppContext, cart: CartLocation | null): View {
+export function consoleView(shop: AppContext, cart: CartLocation | null, isAtLocalhost: boolean): View {
   const { node, now } = shop
   const view = node.cluster.view()
-  const snapshot = { view, cart, events: node.clusterEvents.after(), nowMs: now() }
+  const snapshot = { view, cart, events: node.clusterEvents.after(), nowMs: now(), isAtLocalhost }
   const body = html`<section
     id="cluster"
     hx-get="/cluster"
@@ -270,7 +289,7 @@ export function consoleView(shop: AppContext, cart: CartLocation | null): View {
     hx-select="#cluster"
     hx-swap="outerMorph"
   >
-    ${node.cluster.ready().isRemoved ? removedHtml(shop, view) : clusterHtml(shop, snapshot)}
+    ${node.cluster.ready().isRemoved ? removedHtml(shop, snapshot) : clusterHtml(shop, snapshot)}
   </section>`
   return { title: 'Cluster', body, scripts: [consoleScript] }
 }

@@ -45,7 +45,8 @@ function problemView(name: string): View {
 export const clusterPages = [
   operators.get('/cluster', costs.system, async ({ shop, context }) => {
     const user = shop.auth.findUser(context)
-    return consoleView(shop, user ? await shop.node.locateUser(user, locateTimeoutMs) : null)
+    const cart = user ? await shop.node.locateUser(user, locateTimeoutMs) : null
+    return consoleView(shop, cart, new URL(context.req.url).hostname === 'localhost')
   }),
   operators.get(`${manualPath}/:page{.+}`, deferrable, ({ context }) =>
     manualView(pathParameter(context, 'page')),

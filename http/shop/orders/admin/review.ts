@@ -21,6 +21,7 @@ import {
   toolbar,
   postForm,
   valueButton,
+  warningNotice,
 } from '#http/core/ui/components.ts'
 import type { FormValues } from '#http/core/ui/forms/fields.ts'
 import { t, tHtml, tLink } from '#http/core/ui/i18n/admin.ts'
@@ -150,6 +151,18 @@ function paymentsHtml(
     ${paragraph(intro)} ${table('list', [t('Payment'), t('Amount'), t('Action')], rows)}`
 }
 
+/** Says that the staff and the API keys are left to confirm, which only an owner can do. */
+function staffReviewHtml({ staff }: AdminVisit): Html {
+  return warningNotice(
+    hasPermission(staff, 'system')
+      ? tLink(
+          'Left to do: <a>confirm the staff and the API keys</a>. Until then, the old keys don’t work.',
+          '/admin/staff',
+        )
+      : html`${t('Left to do: an owner must confirm the staff and the API keys.')}`,
+  )
+}
+
 async function reviewView(visit: AdminVisit): Promise<View> {
   const { shop, context } = visit
   const { cursor } = checkQuery(nonEmptyQuery(context), adminOrdersQuery.pick({ cursor: true }))
@@ -160,7 +173,10 @@ async function reviewView(visit: AdminVisit): Promise<View> {
   ])
   return ordersSubpage(
     t('Review after a restore'),
-    review.isOpen ? reviewForm(visit, review, page) : emptyState(t('No review is open.')),
+    shop.people.needsReview() ? staffReviewHtml(visit) : '',
+    review.isOpen
+      ? reviewForm(visit, review, page)
+      : emptyState(shop.people.needsReview() ? t('The orders are reviewed.') : t('No review is open.')),
     paymentsHtml(visit, backlog?.unmatchedPayments ?? []),
   )
 }

@@ -20,6 +20,7 @@ import {
 import { ignoreExpected, SoukError, rethrowUnexpected, rethrowUnless } from '#util/errors.ts'
 import { createSearchPageSchema, orderIdSchema, userIdSchema } from '#util/id-schemas.ts'
 import type { MemberId, OrderId, UserId } from '#util/ids.ts'
+import { noPrimary } from '#util/timing.ts'
 import { pageReport } from './order-pages.ts'
 import { summaryReport } from './order-summary.ts'
 import {
@@ -114,7 +115,12 @@ export class OrderReads {
     // Mark a pending order as stale if no quorum confirmed that it is absent from the committed orders.
     if (found !== undefined) return { order: found, stale: committed.stale }
     if ('error' in committed) throw committed.error
-    return null
+    if (user === undefined) return null
+    // Read again, because the order may have been committed, and so have left the cart, between the two reads.
+    const { value: order, stale } = await this.#readOrder(id, user)
+    // Without a quorum, the voter that has responded may be the one that lacks the order.
+    if (order === null && stale) throw noPrimary('the order can’t be looked up now')
+    return order && { order, stale }
   }
 
   /** Returns the nearest voter's copy of an order that `user` has just placed, or null. */

@@ -30,6 +30,9 @@ test.each(resources)(
       () => put(`"${current}"`, current),
       () => put('*', current),
       () => put('*'),
+      // As proxies mark the ETag of a response that they have compressed.
+      () => put(`W/"${current}"`),
+      () => put(`"${current}-gzip"`),
     ]
     for (const request of accepted) {
       const written = await request()
@@ -49,7 +52,8 @@ test.each(resources)(
       [`"${stale}"`, current],
       [`"${current}"`, stale],
       ['*', stale],
-      [`W/"${current}"`],
+      [`W/"${stale}"`],
+      [`"${stale}-gzip"`],
       [`${current}`],
       ['""', current],
     ]

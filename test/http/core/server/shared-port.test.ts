@@ -6,7 +6,7 @@
 
 import { once } from 'node:events'
 import { createServer, request, type IncomingMessage } from 'node:http'
-import { createServer as createNetServer, type Server } from 'node:net'
+import { connect, createServer as createNetServer, type Server } from 'node:net'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import type { HttpServer } from '#http/core/server/server.ts'
 import { SharedPort, pollIntervalMs, type Address } from '#http/core/server/shared-port.ts'
@@ -73,6 +73,23 @@ describe('with SO_REUSEPORT', needs(linux), () => {
     await n1.app.close()
     expect(await probeMany(address, 40)).toEqual(['n2', 'n3'])
   })
+
+  test('a removed node closes its connections at the shared port, also that of an event stream', async () => {
+    const { apps, address, share } = await machine(true, 1)
+    await share(apps[0]!)
+    await until('it responds', async () => (await probe(address)) === 'n1')
+    const closed = await Promise.all(
+      ['/healthz', '/api/cluster/events'].map(async (path) => {
+        const socket = connect(address.port, address.host)
+        socket.write(`GET ${path} HTTP/1.1\r\nHost: shop.test\r\n\r\n`)
+        expect(String((await once(socket, 'data'))[0])).toMatch(/^HTTP\/1.1 200/)
+        return { socket: socket.resume() }
+      }),
+    )
+    apps[0]!.node.cluster.ready = () => ({ ready: false, reason: 'was removed', isRemoved: true })
+    await until('both are closed', () => closed.every(({ socket }) => socket.closed), 20_000)
+    expect(await probe(address)).toBe('ECONNREFUSED')
+  })
 })
 
 test('close() resolves only when the port is closed, also on a second call', async () => {
@@ -89,6 +106,8 @@ test('close() resolves only when the port is closed, also on a second call', asy
     address: { host: '127.0.0.1', port: base.port },
     createListener,
     isReady: () => true,
+    isRemoved: () => false,
+    closeIdleConnections: quiet,
     logger: { debug: quiet, info: quiet, warn: quiet, error: quiet },
     reusePort: false,
   })

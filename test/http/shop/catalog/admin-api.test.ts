@@ -76,11 +76,11 @@ describe('product administration', () => {
       variants: [{ title: 'Default Title' }],
     })
     expect((await put({ 'if-match': '"1"' })).status).toBe(412)
-    expect((await put({ 'if-match': 'W/"2"' })).status).toBe(412)
+    expect((await put({ 'if-match': 'W/"1"' })).status).toBe(412)
     expect((await put({ 'if-match': '"abc"' })).status).toBe(412)
     expect((await put({ 'if-match': 'abc' })).status).toBe(400)
     expect((await put({ 'if-none-match': '*' })).json['type']).toBe('/problems/precondition-failed')
-    const changed = await put({ 'if-match': '"9", "2"' }, { ...lamp, title: 'Old Lamp' })
+    const changed = await put({ 'if-match': '"9", "2-zstd"' }, { ...lamp, title: 'Old Lamp' })
     expect(changed.status).toBe(200)
     expect(changed.json['title']).toBe('Old Lamp')
     expect(changed.headers.get('etag')).toBe('"4"')

@@ -48,10 +48,25 @@ describe('after a restore', () => {
     expect((await followLink(app, `/admin/new-password?token=${token}`)).status).toBe(410)
     const { client } = await logIn(app, 'Ada')
     expect((await client.get('/admin')).text).toContain('confirm the staff and the API keys')
+    expect((await client.get('/admin/orders/review')).text).toMatch(/Left to do: <a[^>]*>confirm the staff/)
     await invite(app, 'Cy', 'packer')
     expect((await logIn(app, 'Pat')).response.status).toBe(403)
     await client.post('/admin/staff/review', {})
     expect(await isLoggedIn((await logIn(app, 'Pat')).client)).toBe(true)
+  })
+
+  test('the list of API keys says which are suspended, and how to confirm them', async () => {
+    const { app: lost } = await startShop()
+    await hire(lost, 'Ada', 'owner')
+    await fetchFrom(lost, '/api/admin/keys/erp', {
+      method: 'PUT',
+      headers: asAdmin,
+      json: { role: 'orders' },
+    })
+    const { client } = await logIn(await restore(lost), 'Ada')
+    expect((await client.get('/admin/keys')).text).toMatch(/suspended keys work again[^]*erp[^]*Suspended/)
+    await client.post('/admin/staff/review', {})
+    expect((await client.get('/admin/keys')).text).not.toMatch(/suspended/i)
   })
 
   test.for([

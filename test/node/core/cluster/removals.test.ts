@@ -3,7 +3,7 @@
  */
 
 import { describe, expect, test, vi } from 'vitest'
-import { retireMember } from '#node/core/cluster/commands.ts'
+import { removeMember, retireMember } from '#node/core/cluster/commands.ts'
 import { startCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
 import type { Host } from '#test/sim/machines/host.ts'
 
@@ -101,6 +101,36 @@ test.for(['finished', 'canceled', 'declared a choice'])(
     expect(cluster.voters()).toHaveLength(ending === 'canceled' ? 3 : 2)
   },
 )
+
+describe('a recorded removal', () => {
+  const removal = { acceptsDataLoss: false }
+
+  test('is finished by the next primary, and is no warning meanwhile', async () => {
+    const { cluster, primary, one, other } = await start(4)
+    cluster.mayLog = /this node was removed/
+    await cluster.run(primary.parts.log.submit(retireMember, { id: one.id, confirmed: false, removal }))
+    primary.kill()
+    primary.start()
+    const kinds = new Set<string>()
+    await cluster.poll('it is removed', () => {
+      for (const { kind } of other.api.cluster.health().troubles) kinds.add(kind)
+      return other.parts.members.isRemoved(one.id)
+    })
+    expect([kinds.has('removing'), kinds.has('unfinished-removal')]).toEqual([true, false])
+  })
+
+  test('is not finished after its cancellation, which restores whether the member may vote', async () => {
+    const { cluster, primary, one, control } = await start(4)
+    await cluster.run(control.patchMember(one.name, { eligible: false }))
+    await cluster.run(primary.parts.log.submit(retireMember, { id: one.id, confirmed: false, removal }))
+    await cluster.run(control.cancelRemoval(one.name))
+    const late = primary.parts.log.submit(removeMember, { id: one.id, isRecorded: true })
+    await expect(cluster.run(late)).rejects.toMatchObject({ code: 'conflict' })
+    await cluster.runFor(20_000)
+    expect(primary.parts.members.get(one.id)).toMatchObject({ eligible: false })
+    expect(control.health().state).toBe('well')
+  })
+})
 
 test('a shop whose other nodes run with --not-eligible is healthy, and says that it survives no failure', async () => {
   const cluster = await startCluster({ nodes: 3, eligible: 1 })

@@ -97,7 +97,7 @@ test('a new member reports that it is behind until it has fetched the image list
   expect(added.images.files.size).toBe(5)
 })
 
-test('removing a member is refused, with a progress report, until the other members have all its images', async () => {
+test('the removal of a member waits, with a progress report, until the other members have all its images, and then finishes by itself', async () => {
   const cluster = await stockedCluster(3)
   const [first, second] = cluster.hosts as Three
   await upload(cluster, first, 60)
@@ -111,11 +111,11 @@ test('removing a member is refused, with a progress report, until the other memb
   })
   expect(readStatus(second)).toMatch(progress)
   expect(second.api.cluster.view().fetching).toEqual(['n4'])
-  expect(second.parts.members.get(first.id)?.eligible).toBe(true)
-  await waitUntilHealthy(cluster)
   first.isRemoved = true
-  await cluster.run(second.api.cluster.removeMember(first.name))
+  await cluster.poll('it is removed', () => second.parts.members.isRemoved(first.id))
   expect(added.images.files.size).toBe(60)
+  // A caller that repeats its request is told that it has succeeded.
+  await cluster.run(second.api.cluster.removeMember(first.name))
   await cluster.waitFor('it knows', () => first.parts.members.isRemoved(first.id))
   await expect(upload(cluster, first, 1)).rejects.toMatchObject({ code: 'no-primary' })
 })

@@ -22,6 +22,7 @@ import { skuField, variantField } from '#http/shop/catalog/schemas.ts'
 import { loadOrder } from '#http/shop/orders/actions.ts'
 import { findOrderCurrency } from '#http/shop/orders/api/changes.ts'
 import { readContact } from '#http/shop/orders/order-contact.ts'
+import { returnStoreField } from '#http/shop/orders/return-store.ts'
 import {
   currentTotalsResponse,
   itemsFields,
@@ -128,6 +129,7 @@ const exchangeBody = requestObject('NewExchange', {
       '`true` if they have arrived, and go into stock now. `false` if they never go into stock. ' +
         'By default, the order awaits their return',
     ),
+  store: returnStoreField,
   settles: settlesField,
   ...draftFields,
   lines: continuingLines.describe('The new items. Each continues the returned `line`, as in an edit'),
@@ -280,8 +282,8 @@ export const staffOrderRoutes = [
     body: exchangeBody,
     ...createResponses,
     handler: (request) => {
-      const { returns, restock, settles, lines, ...body } = request.body
-      const exchange = { ...readBase(request), lines: returns, restock, settles }
+      const { returns, restock, store, settles, lines, ...body } = request.body
+      const exchange = { ...readBase(request), lines: returns, restock, store, settles }
       return create(request, { ...body, lines: toLines(request.shop, lines), exchange }, request.query.dryRun)
     },
   }),

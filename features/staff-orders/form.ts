@@ -16,7 +16,7 @@ import { billingToFormValues, validateBilling } from '#http/shop/addresses/billi
 import { listDeclaredKeys, listLineFields } from '#http/shop/carts/fields.ts'
 import { readRevision } from '#http/shop/orders/admin/components.ts'
 import { createFieldInputs } from '#http/shop/orders/admin/fields.ts'
-import { readRestock } from '#http/shop/orders/admin/returns.ts'
+import { readRestock, readStock } from '#http/shop/orders/admin/returns.ts'
 import { formatRevision } from '#http/shop/orders/serializers.ts'
 import { formatReason } from '#http/shop/quotes/admin/tax-form.ts'
 import { toOrderExemption } from '#http/shop/quotes/buyer-exemption.ts'
@@ -307,10 +307,12 @@ export function readDraftForm(shop: AppContext, { kind, order }: Task, typed: Fo
       quantity: read(inputs.returned('', lineQuantityMax), `returned-${line}`) ?? 0,
     }))
     .filter(({ quantity }) => quantity > 0)
+  const restock = readRestock(typed, order, returned)
   const exchange = {
     ...base,
     lines: returned,
-    restock: readRestock(typed, order, returned),
+    restock,
+    ...readStock(shop, order, { typed, errors }, restock ? returned : []),
     settles: typed['settles'] || undefined,
   }
   const target =

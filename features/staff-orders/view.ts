@@ -37,7 +37,7 @@ import { billingInput } from '#http/shop/addresses/billing.ts'
 import { describeField, listFields } from '#http/shop/carts/fields.ts'
 import { getAdminFormats, nameOrder, orderHref } from '#http/shop/orders/admin/components.ts'
 import { packingNotice } from '#http/shop/orders/admin/holds.ts'
-import { restockChoice } from '#http/shop/orders/admin/returns.ts'
+import { restockChoice, stockChoice } from '#http/shop/orders/admin/returns.ts'
 import { lineMetadataHtml } from '#http/shop/orders/metadata.ts'
 import { totalsHtml } from '#http/shop/quotes/totals.ts'
 import type { SellingCurrency } from '#node/shop/currency/conversion.ts'
@@ -109,7 +109,8 @@ function returnsHtml({ shop, form }: DraftPage, order: OrderRecord): Html {
   })
   return section(
     t('Items that come back'),
-    html`${itemList(rows, 'draft-lines')} ${restockChoice(form.typed, order)}`,
+    html`${itemList(rows, 'draft-lines')} ${restockChoice(form.typed, order)}
+    ${stockChoice(shop, order, form)}`,
   )
 }
 

@@ -147,7 +147,7 @@ export type SharedContext = Pick<
     >
     readonly stock: Pick<
       NodeApi['stock'],
-      'isSoldOut' | 'isLow' | 'isBackordered' | 'wasAnySoldOut' | 'todayMs'
+      'isSoldOut' | 'isLow' | 'isBackordered' | 'listStocking' | 'wasAnySoldOut' | 'todayMs'
     >
     readonly orders: Pick<NodeApi['orders'], 'today'>
     readonly isCopy: NodeApi['isCopy']

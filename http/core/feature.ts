@@ -33,8 +33,8 @@ export type Feature = {
   readonly menu?: readonly MenuItem[]
   /** The feature's styles and scripts, from `defineAsset` or `appendTo`. */
   readonly assets?: readonly AssetSource[]
-  /** The JSON format of the events that the feature's module emits. */
-  readonly events?: EventFormat
+  /** The JSON format of the events that the feature's module emits, or one for each kind of subject. */
+  readonly events?: EventFormat | readonly EventFormat[]
   /** The rules for which event triggers which e-mail, and to whom. */
   readonly mails?: readonly MailRule[]
   /** The extra fields in the feature's error responses, for the OpenAPI document. */

@@ -104,8 +104,8 @@ function applyDraft(
  */
 function reserve(tables: OrderRows, order: OrderRecord, plan: DraftPlan, index: LogIndex): void {
   const { stock, discounts } = tables
-  for (const [variant, units] of plan.units)
-    if (units !== 0) stock.add({ variant, units: -units }, { reason: 'order', order: order.id }, index)
+  for (const taken of plan.units)
+    stock.add({ ...taken, units: -taken.units }, { reason: 'order', order: order.id }, index)
   const held = order.quote?.discountCode
   const code = plan.items.quote.discountCode
   if (held?.id === code?.id) return
@@ -184,13 +184,14 @@ function payByReturn(
   const entry = createEntry('exchanged', { by: getLatest(order).name }, position.atMs)
   const isReturn = isOpenStatus(first.status) || undefined
   const exchange = { order: order.id, number: order.number! }
-  const { restock, settles } = draft.exchange!
+  const { restock, store, settles } = draft.exchange!
   // Unless staff say what has become of the returned items, the customer still has them.
   const fate: Plan = restock === undefined ? withAwaited(first, { credit, isReturn }) : { restock }
   const goods = {
     ...entry,
     credit: credit!,
     restock: fate.restock,
+    store,
     isReturn,
     awaited: fate.awaited,
     exchange,

@@ -84,7 +84,7 @@ export const draftSchema = z.object({
   ignorePacking: z.boolean().optional(),
   /** Set for an exchange: the original order, and which of its `lines` the customer returns. */
   exchange: baseSchema
-    .extend(transitionBody.pick({ lines: true, restock: true, settles: true }).shape)
+    .extend(transitionBody.pick({ lines: true, restock: true, store: true, settles: true }).shape)
     .optional(),
   /** A precondition: the total that staff saw in the preview, either in `current` or in `quote`. */
   total: z.int().min(0).optional(),

@@ -7,7 +7,7 @@ import { checkConditions, type AppliedDiscount, type DiscountRefusal } from '#no
 import type { Rejection } from '#node/shop/orders/changes/order-change.ts'
 import { findReissueProblem, checkRepricing } from '#node/shop/orders/changes/reissue.ts'
 import { checkCustomer } from '#node/shop/orders/changes/reopening.ts'
-import { getRemainder, getQuote, sumCredits } from '#node/shop/orders/ledger/credits.ts'
+import { getQuote, sumCredits } from '#node/shop/orders/ledger/credits.ts'
 import { getCurrent, withCredit } from '#node/shop/orders/ledger/current.ts'
 import { listEventsOf } from '#node/shop/orders/ledger/events.ts'
 import {
@@ -19,15 +19,18 @@ import {
 import { getAmountDue, getExpectedLedger, isSale, getCashLedger } from '#node/shop/orders/ledger/ledger.ts'
 import { countReturnable } from '#node/shop/orders/ledger/places.ts'
 import { alignTax, sumTotals, withShares } from '#node/shop/orders/ledger/repricing.ts'
-import { planTransition, withItems } from '#node/shop/orders/ledger/state-machine.ts'
+import { planTransition, toEntry, withEntry, withItems } from '#node/shop/orders/ledger/state-machine.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { toCustomer } from '#node/shop/orders/placing/pricing.ts'
 import { getAmountToCollect } from '#node/shop/orders/shipments/cash-on-delivery.ts'
 import { listUnshippedLines } from '#node/shop/orders/shipments/fulfillment.ts'
 import { hasShipment } from '#node/shop/orders/shipments/shipments.ts'
+import { checkRestocking } from '#node/shop/orders/stock/restocking.ts'
+import { getStore } from '#node/shop/quotes/shipping.ts'
 import { canSell } from '#node/shop/stock/stock.ts'
-import type { OrderId, VariantId } from '#util/ids.ts'
+import type { StockUnits } from '#node/shop/stock/units.ts'
+import type { OrderId } from '#util/ids.ts'
 import { withValues } from '#util/message.ts'
 import { orderTotalMax } from '#util/money.ts'
 import { findInheritedCode, isCovered } from './discount.ts'
@@ -35,6 +38,7 @@ import type { Draft, Preview, Subject } from './draft.ts'
 import { withMovedGifts } from './gifts.ts'
 import { getEdited, priceDraft, type PricedDraft, deductShortfall } from './pricing.ts'
 import { findEditProblem, findExchangeProblem, findEditLimit } from './problems.ts'
+import { countUnits } from './stock.ts'
 
 /**
  * A priced draft, with everything that the state machine needs to apply it. For an exchange, `credit` is the
@@ -48,8 +52,8 @@ export type DraftPlan = PricedDraft &
      * new prices.
      */
     readonly repriced: readonly OrderRecord[]
-    /** The units of each variant to take from stock. A negative number puts units back. */
-    readonly units: ReadonlyMap<VariantId, number>
+    /** The units of each variant to take from each stock. A negative number puts units back. */
+    readonly units: readonly StockUnits[]
   }
 
 const tooLarge = {
@@ -152,10 +156,10 @@ function checkLines(
     const path = `lines.${row}`
     if (line >= (base?.lines.length ?? 0))
       return { problem: withValues('the order has no line {line}', { line }), path: `${path}.line` }
-    const needed = units.get(variant) ?? 0
+    const { store, units: needed = 0 } = units.find((one) => one.variant === variant && one.units > 0) ?? {}
     if ((needed > 0 || base?.lines[line]?.variant !== variant) && tables.variants.get(variant) === null)
       return { problem: withValues('{title} is not in the catalog', { title }), path: `${path}.variant` }
-    const level = tables.stock.get(variant)
+    const level = tables.stock.get(variant, store)
     if (needed > 0 && !canSell(level, needed)) {
       const stock = Math.max(0, level!.quantity)
       return {
@@ -308,23 +312,14 @@ function settleExchange(
   if ('problem' in plan)
     return settleAlone(priced, { ...plan, path: plan.path?.replace(/^lines/, 'returns') ?? 'returns' })
   const credit = plan.credit!
+  const misplaced = checkRestocking(tables, order, exchange!, () =>
+    withEntry(order, toEntry({ to: 'credited', restock: exchange!.restock }, plan)),
+  )
+  if (misplaced !== null) return settleAlone(priced, misplaced)
   const created = withItems({ ...order, id: '' as OrderId, history: [] }, priced.items)
   const quote = deductShortfall(priced.items.quote, credit)
   const settled = settle(tables, order, priced, [created, withCredit(order, credit)], quote)
   return { ...settled, credit, credited: credit.total }
-}
-
-/**
- * Returns how many more units of each variant the draft needs than the edited order already has. The number
- * is negative if the draft needs fewer.
- */
-function countUnits({ lines }: Draft, edited: OrderRecord | null): Map<VariantId, number> {
-  const kept = edited === null ? [] : getRemainder(edited).quantities
-  const released = edited?.lines.map(({ variant }, line) => ({ variant, quantity: -kept[line]! })) ?? []
-  const units = new Map<VariantId, number>()
-  for (const { variant, quantity } of [...lines, ...released])
-    units.set(variant, (units.get(variant) ?? 0) + quantity)
-  return units
 }
 
 /**
@@ -346,17 +341,19 @@ export function planDraft(tables: OrderRows, entered: Subject, at: string): Draf
         ? settleExchange(tables, base, draft, priced)
         : settleEdit(tables, base, priced)
   const { subtotal, total } = settled.items.quote
+  // A gift that moves to an exchange needs no further unit, unless the exchange has another stock.
+  const checked = getStore(priced.items) === getStore(base ?? {}) ? draft : subject.draft
   const noRate = 'no shipping rate covers this order; enter a method and a price of your own'
   const rejection =
     checkBase(tables, subject) ??
     (edited === null
       ? settled.rejection
       : (checkShipped(edited, draft, priced) ?? checkCodeChange(tables, edited, priced))) ??
-    checkLines(tables, subject, priced, countUnits(draft, edited)) ??
+    checkLines(tables, subject, priced, countUnits(tables, checked, priced, edited)) ??
     (refusal && { problem: refusalMessages[refusal], path: 'discountCode' }) ??
     (priced.shippingProblem && { problem: noRate, path: 'shippingMethod' }) ??
     (priced.lacksExemption ? notExempt : null) ??
     (priced.changesTaxCountry ? otherTaxCountry : null) ??
     (Math.max(subtotal, total) > orderTotalMax ? tooLarge : settled.rejection)
-  return { ...settled, rejection, units: countUnits(subject.draft, edited) }
+  return { ...settled, rejection, units: countUnits(tables, subject.draft, priced, edited) }
 }

@@ -26,6 +26,7 @@ import {
 import { type Quote, type QuoteResult, getBuyerExemption } from '#node/shop/quotes/quote.ts'
 import { allocate, parsePercent, scale, wholePercent } from '#node/shop/quotes/rounding.ts'
 import { sumSurcharges } from '#node/shop/quotes/shipping-classes.ts'
+import { getStore } from '#node/shop/quotes/shipping.ts'
 import {
   computeTotals,
   getDiscounted,
@@ -199,10 +200,11 @@ function describeLines(
   tables: OrderRows,
   subject: Subject,
   parts: readonly Part[],
-  prices: readonly number[],
+  { prices, store }: { readonly prices: readonly number[]; readonly store: string | undefined },
 ) {
   const edited = getEdited(subject)
   const { base } = subject
+  const isMoved = base !== null && store !== getStore(base)
   const kept = edited ? getRemainder(edited).quantities : base ? countUnshipped(base) : []
   // A gift that moves to an exchange keeps its name and its unit in stock, like a line that an edit
   // continues.
@@ -215,7 +217,9 @@ function describeLines(
     const old = findOld(part)
     const info = tables.variants.get(variant)
     const label = old ?? (info ? { sku: info.sku, title: fullTitle(info) } : subject.labelDeleted?.(variant))
-    const reserved = old === undefined ? 0 : Math.min(taken, kept[origin]!)
+    // Unshipped units that move to another stock are taken anew.
+    const reserved =
+      old === undefined ? 0 : Math.min(taken, kept[origin]! - (isMoved ? countUnshipped(base)[origin]! : 0))
     return {
       variant,
       sku: label?.sku ?? null,
@@ -225,14 +229,16 @@ function describeLines(
       isGift: part.isGift,
     }
   })
-  return planFulfillment(tables, added, subject.draft.today).lines.map(
+  return planFulfillment(tables, added, subject.draft.today, store).lines.map(
     (
       { backordered: late = 0, requiresShipping, releaseDate, catalogPrice, isGift, shippingClass, ...line },
       index,
     ) => {
       const { quantity, origin, taken } = parts[index]!
       const old = findOld(parts[index]!)
-      const waiting = Math.max(0, (old?.backordered ?? 0) - Math.max(0, (kept[origin] ?? 0) - taken))
+      const waiting = isMoved
+        ? 0
+        : Math.max(0, (old?.backordered ?? 0) - Math.max(0, (kept[origin] ?? 0) - taken))
       const backordered = Math.min(quantity, late + waiting) || undefined
       return {
         ...line,
@@ -375,6 +381,17 @@ function valueParts(
   })
 }
 
+/** Returns a draft's method at its price. A pickup keeps its store, even if its rate has another one by now. */
+function withPrice(
+  { base }: Subject,
+  method: Quote['shippingMethod'],
+  price: number,
+): Quote['shippingMethod'] {
+  const placed = base?.quote?.shippingMethod
+  const pickup = method?.pickup && placed?.name === method.name && placed.pickup
+  return method && { ...method, price, ...(pickup && { pickup }) }
+}
+
 /**
  * Prices a draft's parts. In the result, `wanted` has the amounts that the order should end up with, and its
  * `shipping` is null if the shipping is unchanged. `start` has the order's amounts before the draft, with the
@@ -411,16 +428,15 @@ function priceParts(tables: OrderRows, subject: Subject, own: AppliedDiscount | 
     ({ code }) => edited !== null || lines.some(({ promotion }) => promotion === code),
   )
   const isShippingKept = keepsShipping(tables, subject, code)
-  const shipping = rated.shipping.map(({ rate, amount }) => {
-    return {
-      rate,
-      amount: subject.draft.shippingPrice === undefined && !isRepriced ? convert(amount, rate) : amount,
-    }
-  })
-  const method = rated.shippingMethod && {
-    ...rated.shippingMethod,
-    price: sumBy(shipping, ({ amount }) => amount),
-  }
+  const shipping = rated.shipping.map(({ rate, amount }) => ({
+    rate,
+    amount: subject.draft.shippingPrice === undefined && !isRepriced ? convert(amount, rate) : amount,
+  }))
+  const method = withPrice(
+    subject,
+    rated.shippingMethod,
+    sumBy(shipping, ({ amount }) => amount),
+  )
   const {
     inheritedCode: _before,
     amountStep: _step,
@@ -445,7 +461,7 @@ function priceParts(tables: OrderRows, subject: Subject, own: AppliedDiscount | 
     shippingOptions: offered.shippingOptions,
     unrouted: offered.unrouted,
     shippingProblem: isShippingKept ? null : offered.shippingProblem,
-    lines: describeLines(tables, subject, parts, prices),
+    lines: describeLines(tables, subject, parts, { prices, store: getStore({ quote: start }) }),
     start,
     wanted: { lines, shipping: isShippingKept && !isRepriced ? null : shipping, taxes: rated.taxes },
   }

@@ -19,13 +19,14 @@ export function findBackorder({ node }: AppContext, item: CartItemView): 'all' |
 
 /**
  * Removes the delivery time estimates from a cart's quote if any item is on backorder or pre-ordered, because the shop could
- * not deliver within those times.
+ * not deliver within those times. A store's pickup has no backorder.
  */
 export function omitDelayedDelivery(shop: AppContext, cart: CartView, quoted: CartQuote): CartQuote {
-  if (!cart.items.some((item) => findBackorder(shop, item) ?? shop.node.orders.findRelease(item.variant)))
-    return quoted
+  const hasPreorder = cart.items.some(({ variant }) => shop.node.orders.findRelease(variant))
+  if (!hasPreorder && !cart.items.some((item) => findBackorder(shop, item))) return quoted
   const { quote, shippingOptions } = quoted
-  const clear = (option: ShippingOption): ShippingOption => ({ ...option, deliveryDays: null })
+  const clear = (option: ShippingOption): ShippingOption =>
+    option.pickup?.store !== undefined && !hasPreorder ? option : { ...option, deliveryDays: null }
   const shippingMethod = quote.shippingMethod && clear(quote.shippingMethod)
   return { ...quoted, quote: { ...quote, shippingMethod }, shippingOptions: shippingOptions.map(clear) }
 }

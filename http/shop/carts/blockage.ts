@@ -27,6 +27,11 @@ export function describeBlockage(shop: AppContext, quoted: CartQuote, country: s
     name: i18n.translate(quote.shippingMethod?.name ?? '', 'shipping'),
   }
   if (quote.shippingMethod !== null) return i18n.t('shipping.blocked.method', values)
+  if (blockage.reason === 'stock' && shippingOptions.length > 0)
+    return i18n.t('shipping.stock.pickup', values)
+  // A single item has no method only if its store's rate does not cover the address.
+  const isMixed = new Set(quoted.items.map(({ variant }) => variant)).size > 1
+  if (blockage.reason === 'stock' && isMixed) return i18n.t('shipping.stock.separately', values)
   const problem = i18n.t(
     blockage.isSeparable ? 'shipping.blocked.together' : 'shipping.blocked.country',
     values,

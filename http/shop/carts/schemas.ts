@@ -22,6 +22,10 @@ export const cartResponse = responseObject('Cart', {
       lineTotal: moneyResponse,
       forSale: z.boolean(),
       available: z.boolean().describe('For sale, and not sold out. The totals count no other item'),
+      pickupOnly: z
+        .literal(true)
+        .optional()
+        .describe('Only stores have it, so the order must name the pickup of one'),
       backorder: z
         .enum(['all', 'part'])
         .optional()

@@ -12,10 +12,11 @@ import { toShownCart } from './actions.ts'
 import { findBackorder, omitDelayedDelivery } from './backorders.ts'
 import { listGifts, translatePromotions } from './promotions.ts'
 import type { cartResponse } from './schemas.ts'
+import { isPickupOnly } from './stores.ts'
 
-/** Returns whether a cart item is for sale and not sold out. */
-export function isAvailable({ node }: AppContext, { variant, forSale }: CartItemView): boolean {
-  return forSale && !node.stock.isSoldOut(variant)
+/** Returns whether a cart item is for sale, and not sold out in every stock. */
+export function isAvailable(shop: AppContext, item: CartItemView): boolean {
+  return item.forSale && (!shop.node.stock.isSoldOut(item.variant) || isPickupOnly(shop, item))
 }
 
 /** Serializes a cart for the API, with its estimated totals, in the currency of the context. */
@@ -36,6 +37,7 @@ export function serializeCart(shop: AppContext, given: CartView): z.input<typeof
     lineTotal: serializeMoney(item.lineTotal, currency),
     forSale: item.forSale,
     available: isAvailable(shop, item),
+    pickupOnly: isPickupOnly(shop, item) || undefined,
     backorder: findBackorder(shop, item) ?? undefined,
     releaseDate: shop.node.orders.findRelease(item.variant),
     previousPrice:

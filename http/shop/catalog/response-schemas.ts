@@ -48,6 +48,10 @@ export const variantResponse = z.object({
   taxable: z.boolean(),
   requiresShipping: z.boolean(),
   backordered: z.literal(true).optional().describe('It sells although none are in stock, and ships later'),
+  stores: z
+    .array(z.object({ id: z.string(), name: z.string() }))
+    .optional()
+    .describe('The stores that have it, except in an event. `available` is only about the main stock'),
   taxClass: z.string().nullable().describe('Null for the standard rate'),
   unitPriceMeasurement: measurementField,
   pricePerUnit: pricePerUnitField,

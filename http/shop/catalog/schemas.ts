@@ -25,7 +25,7 @@ import { measurementField } from './unit-price.ts'
 export type ShapeOf<Fields> = Record<keyof Fields, z.ZodType>
 /** A variant, with the fields that the API derives from the stock and from the variant's measurement. */
 export type ApiVariant = Omit<Variant, 'reducedAt'> &
-  Record<'available' | 'backordered' | 'pricePerUnit', unknown>
+  Record<'available' | 'backordered' | 'stores' | 'pricePerUnit', unknown>
 
 /** The length limit of category, vendor, tag and option names. */
 const nameLengthMax = 255
@@ -171,6 +171,7 @@ export const variantPatchBody = z.strictObject({
   requiresShipping: variantShape.requiresShipping.optional(),
   available: readOnlyField,
   backordered: readOnlyField,
+  stores: readOnlyField,
   taxClass: taxClassField.optional(),
   unitPriceMeasurement: measurementField.optional(),
   pricePerUnit: readOnlyField,

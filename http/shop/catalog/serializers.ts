@@ -28,9 +28,13 @@ import { productsQuery } from './schemas.ts'
 import { convertQuery, limitToPriorPrices, toOfferedProduct } from './shown-prices.ts'
 import { serializePricePerUnit } from './unit-price.ts'
 
-type Availability = Pick<SharedNode['stock'], 'isSoldOut' | 'isBackordered'>
+type Availability = Pick<SharedNode['stock'], 'isSoldOut' | 'isBackordered' | 'listStocking'>
 
-const alwaysAvailable: Availability = { isSoldOut: () => false, isBackordered: () => false }
+const alwaysAvailable: Availability = {
+  isSoldOut: () => false,
+  isBackordered: () => false,
+  listStocking: () => [],
+}
 
 /** Returns, for each audience, the names of the fields of a response that the audience may see. */
 function listVisibleFields({ shape }: z.ZodObject, rules: FieldRules): Record<Audience, string[]> {
@@ -52,8 +56,8 @@ const variantNames = listVisibleFields(variantResponse, variantRules)
 
 /**
  * Returns a product with only the fields that the audience may see. Each price gains `digits` (the currency's
- * decimal places), and each variant gains `available`, `backordered` and `pricePerUnit`. Those fields are not
- * stored, because they would change the hash by which nodes compare their catalogs.
+ * decimal places), and each variant gains `available`, `backordered`, `stores` and `pricePerUnit`. Those
+ * fields are not stored, because they would change the hash by which nodes compare their catalogs.
  */
 function buildApiProduct(product: Product, audience: Audience, currency: Currency, stock: Availability) {
   const addDigits = (price: Money) => ({ ...price, digits: currency.digits })
@@ -67,7 +71,9 @@ function buildApiProduct(product: Product, audience: Audience, currency: Currenc
   }
   const variants = product.variants.map((variant) => {
     const { id, price, scheduledSale: sale } = variant
+    const stores = variant.requiresShipping ? stock.listStocking(id) : []
     const derived = {
+      stores: stores.length === 0 ? undefined : stores,
       available: !stock.isSoldOut(id),
       backordered: (variant.requiresShipping && stock.isBackordered(id)) || undefined,
       pricePerUnit: serializePricePerUnit(price.amount, variant.unitPriceMeasurement, currency),
@@ -140,9 +146,9 @@ export function serializeProductList(
 }
 
 /**
- * Returns a product's ETag. It is the catalog version that last changed the product. If variants are sold out
- * or backordered, compare-at prices are limited, or the vendor has attributes, a hash of those facts is
- * appended, because they change the response too.
+ * Returns a product's ETag. It is the catalog version that last changed the product. If variants are sold out,
+ * backordered or in a store, compare-at prices are limited, or the vendor has attributes, a hash of those
+ * facts is appended, because they change the response too.
  */
 function formatProductEtag(
   { stock }: SharedNode,
@@ -150,9 +156,10 @@ function formatProductEtag(
   isLimited = false,
   inherited: readonly object[] = [],
 ): string {
-  const lacking = variants.flatMap(({ id }) =>
-    stock.isSoldOut(id) ? id : stock.isBackordered(id) ? `+${id}` : [],
-  )
+  const lacking = variants.flatMap(({ id }) => [
+    ...(stock.isSoldOut(id) ? [id] : stock.isBackordered(id) ? [`+${id}`] : []),
+    ...stock.listStocking(id).map((store) => [id, store]),
+  ])
   if (lacking.length + inherited.length === 0 && !isLimited) return `"${catalogVersion}"`
   const facts = JSON.stringify([lacking, isLimited, ...inherited])
   return `"${catalogVersion}-${hash('sha256', facts).slice(0, 12)}"`
@@ -185,7 +192,11 @@ export const productEvents: EventFormat = {
   serialize: ({ subject, product, soldOut, backordered }, currency) => {
     const gone = new Set(soldOut)
     const later = new Set(backordered)
-    const stock: Availability = { isSoldOut: (id) => gone.has(id), isBackordered: (id) => later.has(id) }
+    const stock: Availability = {
+      ...alwaysAvailable,
+      isSoldOut: (id) => gone.has(id),
+      isBackordered: (id) => later.has(id),
+    }
     const now = product ? buildApiProduct(parseProduct(product), 'staff', currency, stock) : null
     return { product: { handle: subject, now } }
   },

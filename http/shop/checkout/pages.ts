@@ -33,6 +33,7 @@ import { parsePaymentChoice } from '#http/shop/payments/actions.ts'
 import { orderLinesMax, quantityMax, type CartView } from '#node/shop/carts/cart.ts'
 import { readShownTotal } from '#node/shop/carts/pricing.ts'
 import { unpaidLimitSchema } from '#node/shop/orders/order.ts'
+import { listPickupStores } from '#node/shop/quotes/stock-filter.ts'
 import { SoukError, rethrowUnexpected } from '#util/errors.ts'
 import { orderIdSchema, variantIdSchema } from '#util/id-schemas.ts'
 import { isGuest } from '#util/ids.ts'
@@ -165,9 +166,11 @@ async function failureView(before: Checkout, hash: string, error: SoukError): Pr
     total: formatTotal(priced),
     reason: limit === undefined ? '' : unpaidLimitText(shop.i18n, limit),
   })
+  const hasStores = listPickupStores(shop.node.quotes.checkoutSettings.shippingRates).length > 0
   const feedback = {
     message,
-    shortages: readShortages(error),
+    // A refusal is about one stock. With stores, say what the best of them has left.
+    shortages: hasStores && error.code === 'out-of-stock' ? priced.shortages : readShortages(error),
     isLimited: limit !== undefined,
     ...(!isFinal && { attemptedHash: hash }),
   }

@@ -41,6 +41,8 @@ function shippingRefusalText({ shop, quoted, destination, typed }: PricedCheckou
   if (refusal === null) return ''
   if (refusal.reason === 'method-unavailable' && !hasChosenMethod(typed)) return ''
   if (refusal.reason === 'declined' || refusal.items) return refusal.message ?? ''
+  if (refusal.reason === 'no-rate' && quoted.shippingOptions.length > 0)
+    return shop.i18n.t('shipping.choosePickup')
   return shop.i18n.t(`shipping.${refusal.reason}`, {
     country: countryName(shop.i18n, destination.country ?? ''),
     name: shop.i18n.translate(quoted.quote.shippingMethod?.name ?? '', 'shipping'),
@@ -190,7 +192,7 @@ export function summaryLines({ shop, cart, quoted, shortages }: PricedCheckout):
         ${cartItemTitle(shop, item)}<br />
         ${metadataHtml(shop, item)}
         <small>${item.quantity} × ${i18n.money(item.unitPrice, currency)}</small>
-        ${itemUnitPrice(shop, item, currency)} ${itemRemark(shop, cart, item, shortages)}
+        ${itemUnitPrice(shop, item, currency)} ${itemRemark(shop, cart, item, { shortages, quoted })}
       </span>
       <span class="sum">${amount !== undefined && i18n.money(amount, currency)}</span>
     </li>`

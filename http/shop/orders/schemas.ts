@@ -419,6 +419,7 @@ export const orderResponse = responseObject('Order', {
         .describe('For `changed`: a delayed payment, such as a direct debit, has failed'),
       isCollected: z.literal(true).optional().describe('For `changed`: the customer has collected a pickup'),
       restock: z.boolean().optional().describe('If the change named it. Staff only'),
+      store: z.string().optional().describe('The store that has got the restocked units. Staff only'),
       isReturn: z
         .literal(true)
         .optional()

@@ -195,7 +195,9 @@ export function serializeForShopper(shop: AppContext, stored: OrderRecord): obje
   const entries = history as ReturnType<typeof serializeHistory>
   return {
     ...serialized,
-    history: entries.map(({ name: _name, reference: _reference, restock: _restock, ...entry }) => entry),
+    history: entries.map(
+      ({ name: _name, reference: _reference, restock: _restock, store: _store, ...entry }) => entry,
+    ),
   }
 }
 

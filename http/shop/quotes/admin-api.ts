@@ -21,8 +21,10 @@ import { prepareSettings } from '#http/shop/addresses/tax-places.ts'
 import { initialCheckoutSettings as initial } from '#node/shop/quotes/checkout-settings.ts'
 import { exemptionSchema } from '#node/shop/quotes/exemption.ts'
 import { paymentTermDaysDefault } from '#node/shop/quotes/seller.ts'
-import { placesMax, shippingRatesMax } from '#node/shop/quotes/shipping.ts'
+import { placesMax, shippingRatesMax, type ShippingRate } from '#node/shop/quotes/shipping.ts'
+import { findMethodStore } from '#node/shop/quotes/stock-filter.ts'
 import { taxPartsMax, taxRateSchema, taxRatesMax } from '#node/shop/quotes/tax-rate.ts'
+import { storeIdSchema } from '#node/shop/stock/stores.ts'
 import { invalidField } from '#util/field-errors.ts'
 import { allowSellerNote } from './admin/editing.ts'
 import { listChanges } from './tax-table/changes.ts'
@@ -59,7 +61,15 @@ const shippingRateBody = z.strictObject({
   ),
   except: placesBody.describe('The places that the rate does not cover'),
   pickup: z
-    .strictObject({ instructions: trimmed })
+    .strictObject({
+      instructions: trimmed,
+      store: storeIdSchema
+        .nullable()
+        .optional()
+        .describe(
+          'The store from whose stock the goods come, or null for the main stock. By default, that of the rate with this name',
+        ),
+    })
     .optional()
     .describe('The customer collects the order, which is taxed at the shop’s location'),
   price: moneyBody,
@@ -225,6 +235,18 @@ const checkoutSettingsResponse = requireAll(settingsBody, {
   ),
 }).openapi('CheckoutSettings')
 
+/**
+ * Gives each pickup that omits its store that of the `current` rate with its name. Programs may not know of
+ * stores.
+ */
+function withStores(rates: z.output<typeof shippingRateBody>[], current: readonly ShippingRate[]) {
+  return rates.map(({ pickup, ...rate }) => {
+    if (pickup === undefined) return rate
+    const { instructions, store = findMethodStore(current, rate.name.replace(/\s+/g, ' ')) } = pickup
+    return { ...rate, pickup: { instructions, ...(store && { store }) } }
+  })
+}
+
 /** The endpoints that read and replace the checkout settings. */
 export const checkoutSettingsRoutes = singletonEndpoints('/api/admin/checkout-settings', {
   get: {
@@ -241,7 +263,14 @@ export const checkoutSettingsRoutes = singletonEndpoints('/api/admin/checkout-se
   read: ({ node }) => node.quotes.settings(),
   write: async ({ shop, context, staff, body }, ifMatch) => {
     const current = shop.node.quotes.checkoutSettings
-    const value = prepareSettings({ ...body, postalRates: current.postalRates }, current)
+    const value = prepareSettings(
+      {
+        ...body,
+        shippingRates: withStores(body.shippingRates, current.shippingRates),
+        postalRates: current.postalRates,
+      },
+      current,
+    )
     allowSellerNote({ shop, context, staff }, current, value)
     const revision = await shop.node.quotes.configure(value, ifMatch ?? undefined)
     // Respond with the stored settings, which can differ from the request: saving immediately applies a

@@ -32,7 +32,10 @@ export const shippingOptionResponse = responseObject('ShippingOption', {
   price: moneyResponse,
   deliveryDays: z.object({ min: z.int(), max: z.int() }).nullable(),
   pickup: z
-    .object({ instructions: z.string() })
+    .object({
+      instructions: z.string(),
+      store: z.string().optional().describe('The store from whose stock the goods come'),
+    })
     .optional()
     .describe('Set if the customer collects the order'),
   code: z
@@ -109,7 +112,7 @@ export const choiceFields = {
     .max(shippingMethodLengthMax)
     .optional()
     .describe(
-      'The `name` of a shipping option. Defaults to the first, but a shipping class never makes a pickup the default',
+      'The `name` of a shipping option. Defaults to the first, but never to a store’s pickup, and a shipping class never makes a pickup the default',
     ),
   discountCode: z
     .string()

@@ -22,6 +22,7 @@ import {
   type StockConflict,
   type StockItem,
 } from '#node/shop/stock/stock.ts'
+import { parseStockKey } from '#node/shop/stock/units.ts'
 import { SoukError, rethrowUnless } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
@@ -255,6 +256,21 @@ export const stockEvents: EventFormat = {
   serialize: ({ subject, stock }) => ({
     stock: { variant: subject, now: stock ? serializeStock(stock) : null },
   }),
+}
+
+/** The `data` of the event `store-stock.updated`. */
+export const storeStockEvents: EventFormat = {
+  subject: 'store-stock',
+  fields: {
+    storeStock: z
+      .object({ store: z.string(), variant: z.string(), now: stockResponse.nullable() })
+      .optional()
+      .describe('`now` is the variant’s current stock in the store, or null if the variant was deleted'),
+  },
+  serialize: ({ subject, stock }) => {
+    const place = parseStockKey(subject)
+    return { storeStock: { ...place, now: stock ? serializeStock(stock, place.store) : null } }
+  },
 }
 
 /** The extra fields that error responses about stock may have. */

@@ -10,7 +10,7 @@ import { stockSection } from './admin/product-stock.ts'
 import { stocktakingPages } from './admin/stocktaking/pages.ts'
 import { storePages, storesPath } from './admin/stores.ts'
 import { listStockCells } from './admin/summaries.ts'
-import { stockRoutes, stockEvents, stockProblemFields } from './api.ts'
+import { stockRoutes, stockEvents, storeStockEvents, stockProblemFields } from './api.ts'
 import { stocktakingRoutes } from './stocktaking-api.ts'
 import { storeRoutes } from './stores-api.ts'
 
@@ -38,7 +38,7 @@ export const stockFeature = defineFeature({
     appendTo('admin.js', import.meta.resolve('./admin/stocktaking/scans.js')),
     stockScript,
   ],
-  events: stockEvents,
+  events: [stockEvents, storeStockEvents],
   problemFields: stockProblemFields,
   fills: [stockSection, productColumns.fill({ label: msg('Stock'), render: listStockCells })],
 })

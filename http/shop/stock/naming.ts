@@ -69,8 +69,8 @@ export function findBySku({ node }: AppContext, sku: Sku, path: string): Variant
 type ListByBarcode = (barcode: string) => readonly VariantInfo[]
 
 /**
- * Returns a function that lists the variants with a barcode. Variants of archived products are listed only if no
- * other variant has the barcode.
+ * Returns a function that lists the variants with a barcode. Variants of archived products are listed only if
+ * no other variant has the barcode.
  */
 export async function loadBarcodes(shop: AppContext): Promise<ListByBarcode> {
   return (await loadCodes(shop)).byBarcode

@@ -19,7 +19,7 @@ import { checkOneName, findInPath, findInRows, nameFields, storeField } from './
 import { countStock, receiveStock, type CountReportRow } from './stocktaking.ts'
 
 /** The most rows in one request for a count. */
-export const countRowsMax = 20_000
+const countRowsMax = 20_000
 
 const referenceField = text().trim().min(1).max(stockReferenceLengthMax)
 const problems = ['not-found', 'conflict', 'no-primary', 'outcome-unknown'] as const

@@ -14,6 +14,7 @@ import {
   type DeliveryRow,
 } from '#node/shop/stock/delivery-schemas.ts'
 import { stockQuantityMax } from '#node/shop/stock/stock.ts'
+import { ignoreExpected } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
 import type { VariantId } from '#util/ids.ts'
 import { withValues } from '#util/message.ts'
@@ -21,7 +22,9 @@ import { withValues } from '#util/message.ts'
 /** A row of a count with its result. If its quantity is negative, `orders` has the newest open orders. */
 export type CountReportRow = CountRow & CountedRow & { readonly orders?: ShortOrder[] }
 
-/** What a delivery has done. `units` were delivered, and `quantity` is that of the receiving stock afterward. */
+/**
+ * What a delivery has done. `units` were delivered, and `quantity` is that of the receiving stock afterward.
+ */
 export type DeliveryReport = Pick<DeliveryResult, 'receivedOn'> & {
   readonly rows: (DeliveryResult['rows'][number] & { readonly variant: VariantId; readonly units: number })[]
 }
@@ -54,15 +57,16 @@ async function withShortOrders({ node }: AppContext, store: Count['store'], rows
   const found = new Map<VariantId, ShortOrder[]>()
   for (const some of chunk(short, variantsMax)) {
     const variants = some.map(({ variant, committed }) => ({ variant, committed }))
-    const lists = await node.commitments.listOrders({ store, variants })
+    // The count has been applied by now, so a busy voter must not make it look as if it had failed.
+    const lists = (await node.commitments.listOrders({ store, variants }).catch(ignoreExpected)) ?? []
     for (const [at, orders] of lists.entries()) found.set(some[at]!.variant, orders)
   }
   return rows.map((row) => (found.has(row.variant) ? { ...row, orders: found.get(row.variant)! } : row))
 }
 
 /**
- * Applies a count, or with `dryRun` only says what it would do. Several rows of one variant add up, and the result
- * has one row for each variant. With a `key`, the same count gets the same result for 24 hours.
+ * Applies a count, or with `dryRun` only says what it would do. Several rows of one variant add up, and the
+ * result has one row for each variant. With a `key`, the same count gets the same result for 24 hours.
  * @throws like `StockService.count`, and `invalid-request`
  */
 export async function countStock(
@@ -80,8 +84,8 @@ export async function countStock(
 }
 
 /**
- * Receives a delivery or moves units, or with `dryRun` only says what that would do. Several rows of one variant add
- * up, and the result has one row for each variant.
+ * Receives a delivery or moves units, or with `dryRun` only says what that would do. Several rows of one
+ * variant add up, and the result has one row for each variant.
  * @throws like `StockService.receive`, and `invalid-request`
  */
 export async function receiveStock(

@@ -1,7 +1,8 @@
 import { z } from '@hono/zod-openapi'
 import type { AppContext } from '#http/core/context.ts'
 import { revisedEndpoints } from '#http/core/routes/setting-endpoints.ts'
-import { storeSchema, storesMax, type Store } from '#node/shop/stock/stores.ts'
+import { storeNameLengthMax, storeSchema, storesMax, type Store } from '#node/shop/stock/stores.ts'
+import { text } from '#util/id-schemas.ts'
 
 function read({ node }: AppContext) {
   const { value, revision } = node.stock.readStores()
@@ -30,7 +31,7 @@ export const storeRoutes = revisedEndpoints(
     name: 'Stores',
     fields: {
       stores: z
-        .array(z.strictObject({ ...storeSchema.shape, name: z.string().trim().pipe(storeSchema.shape.name) }))
+        .array(z.strictObject({ ...storeSchema.shape, name: text().trim().min(1).max(storeNameLengthMax) }))
         .max(storesMax),
     },
   },

@@ -5,7 +5,6 @@ import { variantReferenceShape } from '#node/shop/catalog/variant.ts'
 import { sellingCurrencySchema } from '#node/shop/currency/conversion.ts'
 import { discountRefusalSchema } from '#node/shop/discounts/discount.ts'
 import { shortageSchema } from '#node/shop/stock/stock.ts'
-import { storeIdSchema } from '#node/shop/stock/stores.ts'
 import { orderIdSchema, requestLocaleSchema, tagSchema, text, userIdSchema } from '#util/id-schemas.ts'
 import { metadataSchema } from '#util/metadata.ts'
 import { currencySchema } from '#util/money.ts'
@@ -150,8 +149,6 @@ export const orderRecordSchema = z.object({
   emailChangeIndex: z.int().optional(),
   /** The log index at which staff last changed the recipient or the shipping address. */
   addressChangeIndex: z.int().optional(),
-  /** The store from whose stock the order takes its goods. Absent for the main stock. */
-  store: storeIdSchema.optional(),
   /** Absent if there are none. */
   holds: z.array(holdSchema).optional(),
   /**

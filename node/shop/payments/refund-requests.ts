@@ -24,9 +24,10 @@ import { getRevision } from '#node/shop/orders/ledger/history.ts'
 import { isInReview } from '#node/shop/orders/ledger/holds.ts'
 import { findByReference } from '#node/shop/orders/ledger/references.ts'
 import { isRetryOfRequest } from '#node/shop/orders/ledger/retries.ts'
-import { getOrderAtRevision, withEntry } from '#node/shop/orders/ledger/state-machine.ts'
+import { getOrderAtRevision, toEntry, withEntry } from '#node/shop/orders/ledger/state-machine.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { omitPersonalData } from '#node/shop/orders/personal-data.ts'
+import { checkRestocking } from '#node/shop/orders/stock/restocking.ts'
 import type { Currency } from '#util/currencies.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
@@ -164,7 +165,8 @@ function repeatRequest(
   const plan = planGatewayRefund({ ...body, to: 'refunded' }, getOrderAtRevision(order, index), currency)
   const total = refunds.find(({ request }) => request?.entry === index)?.request?.total
   const isSame =
-    !('problem' in plan) && isRetryOfRequest({ restock: body.restock, ...plan }, order, index, total)
+    !('problem' in plan) &&
+    isRetryOfRequest({ restock: body.restock, store: body.store, ...plan }, order, index, total)
   if (isSame) return succeeded(omitPersonalData(order))
   const problem = 'this reference is already used for another amount or other items'
   return reject({ problem, path: 'reference' }, order)
@@ -211,6 +213,10 @@ export function applyRefundRequest(
       planGatewayRefund(change, order, currency),
   )
   if ('problem' in planned) return reject(planned, order)
+  const misplaced = checkRestocking(tables, order, body, () =>
+    withEntry(order, toEntry(change, { ...planned, kind: 'refund-requested' })),
+  )
+  if (misplaced !== null) return reject(misplaced, order)
   const { giftCards = [], ...plan } = planned
   const amount = plan.amount! - sumCards(planned)
   // Store credit, and a refund that goes only to gift cards, need no provider.
@@ -227,7 +233,7 @@ export function applyRefundRequest(
   const money = {
     ...plan,
     amount: sumBy(added, ({ amount }) => amount),
-    ...omitUndefined({ restock }),
+    ...omitUndefined({ restock, store: body.store }),
   }
   tables.payments.put({
     ...record,

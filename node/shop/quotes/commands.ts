@@ -5,6 +5,7 @@ import { formatInstant } from '#node/core/log/outcome.ts'
 import { command, failed, staleRevision, succeeded } from '#node/core/module.ts'
 import { shippingClassesName } from '#node/shop/catalog/shipping-class.ts'
 import { settingLengthMax } from '#node/shop/records/stored-size.ts'
+import type { StockRows } from '#node/shop/stock/stock-table.ts'
 import { watch } from '#util/audit.ts'
 import { text } from '#util/id-schemas.ts'
 import { withValues } from '#util/message.ts'
@@ -13,6 +14,7 @@ import { checkoutSettingsSchema } from './checkout-settings.ts'
 import { postalRatesSizeBytesMax } from './postal-rates.ts'
 import type { QuoteRows } from './pricing-table.ts'
 import { shippingClassesSchema, type ShippingClasses } from './shipping-classes.ts'
+import { listPickupStores } from './stock-filter.ts'
 import { startDueRates } from './tax-rate.ts'
 
 /**
@@ -27,9 +29,11 @@ export const configureCheckout = command('checkout.configure', {
     postalRates: text().max(postalRatesSizeBytesMax).optional(),
     revision: z.int().min(0).optional(),
   }),
-  apply(rows: QuoteRows, { settings: given, postalRates, revision }, { index }) {
+  apply(rows: QuoteRows & StockRows, { settings: given, postalRates, revision }, { index }) {
     const { pricing } = rows
     const before = pricing.settings()
+    const id = listPickupStores(given.shippingRates).find((one) => rows.stock.stores.find(one) === undefined)
+    if (id !== undefined) return failed('invalid-request', withValues('no store has the id {id}', { id }))
     const settings = {
       ...given,
       taxRates: startDueRates(given.taxRates, formatInstant(getTrustedMs(rows))),

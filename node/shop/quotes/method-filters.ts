@@ -12,7 +12,7 @@ export type Method = Pick<ShippingOption, 'name' | 'pickup'>
 
 export const blockageSchema = z.object({
   /** The filter that refuses the first of the lines. */
-  reason: z.enum(['shipping-class']),
+  reason: z.enum(['shipping-class', 'stock']),
   /** The indexes of the lines, ascending. */
   lines: z.array(z.int()),
   /** Set if each of the lines has a method, but none takes them all. */

@@ -15,6 +15,7 @@ import type { DiscountService } from '#node/shop/discounts/discounts.ts'
 import { createScope, type FilterCache } from '#node/shop/discounts/scope.ts'
 import type { SettingsService } from '#node/shop/settings/settings.ts'
 import type { StockRows } from '#node/shop/stock/stock-table.ts'
+import type { StoreId } from '#node/shop/stock/stores.ts'
 import { hourMs } from '#util/durations.ts'
 import { ignoreExpected } from '#util/errors.ts'
 import { requireValid } from '#util/field-errors.ts'
@@ -26,6 +27,7 @@ import { TimeSlice } from '#util/timing.ts'
 import { canCarryGift, delaysParcel, listGiftVariants, listQuotes, type BestQuoteRows } from './best-quote.ts'
 import { getHome, listShippingCountries, type CheckoutSettings } from './checkout-settings.ts'
 import { submitSettings } from './commands.ts'
+import { areStocksInDoubt, findLacking, guessLevels, isSoldOutEverywhere } from './known-stock.ts'
 import { quoteQuery } from './messages.ts'
 import { hasOption } from './offer.ts'
 import { canBeGift, listPromotions } from './promotions.ts'
@@ -39,7 +41,7 @@ import { findSettingsErrors } from './validation.ts'
 /** What a shopper enters for a quote. `discountCode` comes from `normalizeCode`. */
 export type QuoteRequest = Omit<
   QuoteChoices,
-  'discount' | 'promotions' | 'ownShipping' | 'overridesFilters' | 'currency'
+  'discount' | 'promotions' | 'ownShipping' | 'overridesFilters' | 'listLacking' | 'currency'
 > & {
   readonly discountCode?: string | undefined
 }
@@ -274,8 +276,8 @@ export class QuoteService {
 
   /** Returns the cart without the items that are sold out or not for sale. */
   #omitUnavailable(cart: CartView): CartView {
-    const { availability } = this.#context.shop
-    const items = cart.items.filter(({ variant, forSale }) => forSale && !availability.isSoldOut(variant))
+    const { shop } = this.#context
+    const items = cart.items.filter(({ variant, forSale }) => forSale && !isSoldOutEverywhere(shop, variant))
     return items.length === cart.items.length ? cart : { ...cart, items, total: cartTotal(items) }
   }
 
@@ -345,12 +347,15 @@ export class QuoteService {
    * the primary, or the shopper would see the same wrong total again after every refusal.
    */
   #mayDifferFromPrimary(cart: CartView): boolean {
-    const { clock, log, members, release, selfId } = this.#context
+    const { clock, log, members, release, selfId, shop } = this.#context
     const primary = log.primary()?.id ?? selfId
     if (primary === selfId) return false
+    const isGuessed = (lines: readonly { variant: VariantId; quantity: number }[]): boolean =>
+      shop.replicationMode() !== 'log' && areStocksInDoubt(shop, lines)
     const isInDoubt = ({ value }: Discount): boolean =>
-      value.type === 'gift' && this.#isGiftInDoubt(value.variant, cart)
-    if (this.#listActive().some(isInDoubt)) return true
+      value.type === 'gift' &&
+      (this.#isGiftInDoubt(value.variant, cart) || isGuessed([{ variant: value.variant, quantity: 1 }]))
+    if (this.#listActive().some(isInDoubt) || isGuessed(cart.items)) return true
     const sinceRefusalMs = clock.monotonicMs() - (this.#refusedAtMs.peek(cart.user) ?? -Infinity)
     return members.get(primary)?.release !== release || sinceRefusalMs < hourMs
   }
@@ -394,10 +399,10 @@ export class QuoteService {
   readonly #readToday = (): string => readToday(this.#context)
 
   /** Returns the units of a gift that are in stock. A voter counts them as the state machine does. */
-  readonly #countStock = (variant: VariantId): number => {
+  readonly #countStock = (variant: VariantId, store?: StoreId): number => {
     const { shop } = this.#context
-    if (shop.replicationMode() !== 'log') return this.#countKnownStock(variant)
-    return shop.stock.get(variant)?.quantity ?? Infinity
+    if (shop.replicationMode() === 'log') return shop.stock.get(variant, store)?.quantity ?? Infinity
+    return store === undefined ? this.#countKnownStock(variant) : guessLevels(shop)(variant, store)!.quantity
   }
 
   /**
@@ -432,8 +437,10 @@ export class QuoteService {
     }
     const isPayable = ({ quote: { total } }: QuoteResult): boolean =>
       this.#isPayable({ total, requiresShipping: this.requiresShipping(cart), currency: cart.currency })
+    const levels = shop.replicationMode() === 'log' ? shop.stock.createReader() : guessLevels(shop)
+    const listLacking = findLacking(shop, cart.items, levels)
     const findPayable = (shippingMethod: string | undefined) => {
-      const chosen = { ...choices, shippingMethod, discount, currency }
+      const chosen = { ...choices, shippingMethod, discount, currency, listLacking }
       const quotes = listQuotes(shop, basket, chosen)
       const best = quotes.next().value!
       if (promotions.length === 0 || isPayable(best)) return best

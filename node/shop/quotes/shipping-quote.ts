@@ -23,6 +23,7 @@ import {
   listShippingOptions,
   type ShippingOption,
 } from './shipping.ts'
+import { createStockFilter, listPickupStores, type ListLacking } from './stock-filter.ts'
 import type { TaxRules } from './tax.ts'
 import { computeDiscount, type Reduction } from './totals.ts'
 
@@ -40,6 +41,8 @@ export type ShippingRequest = {
    * yet to be converted.
    */
   readonly currency?: SellingCurrency | undefined
+  /** What the stocks lack, if a rate names a store. */
+  readonly listLacking?: ListLacking | undefined
   /** Set for staff, who may name a method that a filter refuses. */
   readonly overridesFilters?: boolean | undefined
 }
@@ -194,6 +197,7 @@ export function quoteShipping(
   const journey = { classes, rates, country: destination.country, currency }
   const routing = classes.classes.length === 0 ? null : routeLines(lines, journey)
   const filters: MethodFilter[] = routing ? [routing] : []
+  if (listPickupStores(rates).length > 0) filters.push(createStockFilter(request.listLacking))
   const offer = limitOffer(request.offer, filters)
   const found = findMethods(lines, { ...request, offer }, rules, classes.reservedMethods)
 

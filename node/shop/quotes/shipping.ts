@@ -3,6 +3,7 @@
 import { z } from 'zod'
 import { isFurther, type SellingCurrency } from '#node/shop/currency/conversion.ts'
 import { priceFee, toThreshold } from '#node/shop/currency/prices.ts'
+import { storeIdSchema, type StoreId } from '#node/shop/stock/stores.ts'
 import { text } from '#util/id-schemas.ts'
 import { priceAmountSchema, type InCatalogCurrency, type InOrderCurrency } from '#util/money.ts'
 import { countryOrOthersSchema, otherCountries, placeSchema, rankPlaces, type Destination } from './places.ts'
@@ -25,7 +26,13 @@ export const shippingOptionSchema = z.object({
   /** The least and the most days that a delivery takes, or until a pickup is ready. */
   deliveryDays: z.object({ min: z.int().min(0).max(365), max: z.int().min(0).max(365) }).nullable(),
   /** Set if the shopper collects the goods. They are then taxed at the shop's location. */
-  pickup: z.object({ instructions: text().max(pickupInstructionsLengthMax) }).optional(),
+  pickup: z
+    .object({
+      instructions: text().max(pickupInstructionsLengthMax),
+      /** The store from whose stock the goods come. Absent for the main stock. */
+      store: storeIdSchema.optional(),
+    })
+    .optional(),
   /**
    * Set if an extension has offered this option: the extension's id of the service or of the pickup point.
    */
@@ -38,6 +45,13 @@ export const shippingOptionSchema = z.object({
 })
 /** A shipping method with its price for one cart and destination. */
 export type ShippingOption = z.infer<typeof shippingOptionSchema>
+
+/** Returns the store from whose stock an order takes its goods, or undefined for the main stock. */
+export function getStore(order: {
+  readonly quote?: { readonly shippingMethod: ShippingOption | null } | undefined
+}): StoreId | undefined {
+  return order.quote?.shippingMethod?.pickup?.store
+}
 
 /**
  * A shipping rate. Rates with the same name are the tiers of one method, and must not overlap. Null

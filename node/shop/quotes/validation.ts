@@ -95,6 +95,11 @@ function* checkShippingRate(rate: ShippingRate, earlier: readonly ShippingRate[]
     yield { path: 'subtotalBelow', message: 'must be above the lowest order value' }
   if (rate.deliveryDays !== null && rate.deliveryDays.min > rate.deliveryDays.max)
     yield { path: 'deliveryDays.max', message: 'must be at least the shortest delivery time' }
+  if (earlier.some(({ name, pickup }) => name === rate.name && pickup?.store !== rate.pickup?.store))
+    yield {
+      path: 'name',
+      message: 'another rate with this name takes its items from another stock; choose another name',
+    }
   const areas = new Set(listAreas(rate))
   const shared = earlier
     .values()

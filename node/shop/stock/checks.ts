@@ -30,8 +30,8 @@ export function failAsTooMany() {
 }
 
 /**
- * Returns whether a stock already includes units that have yet to arrive. The main stock of a pre-order does, until
- * its release.
+ * Returns whether a stock already includes units that have yet to arrive. The main stock of a pre-order does,
+ * until its release.
  */
 export function includesExpected(
   { products }: StockRows,

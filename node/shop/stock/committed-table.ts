@@ -1,44 +1,19 @@
 import { Table } from '#node/core/state/table.ts'
 import type { VariantId } from '#util/ids.ts'
 import { toStoreColumn, type StoreId } from './stores.ts'
-
-/** Units of a variant in one stock. */
-export type StockUnits = {
-  readonly variant: VariantId
-  readonly store?: StoreId | undefined
-  readonly units: number
-}
+import { sumUnits, toStockKey, type StockUnits } from './units.ts'
 
 /** Returns the committed units of a variant in a stock. */
 export type CountCommitted = (variant: VariantId, store?: StoreId) => number
 
-function toKey(variant: VariantId, store: StoreId | undefined): string {
-  return `${toStoreColumn(store)}/${variant}`
-}
-
-/** Adds up the units of each variant in each stock, and leaves out the sums that are 0. */
-export function sumUnits(all: readonly StockUnits[]): StockUnits[] {
-  const sums = new Map<string, StockUnits>()
-  for (const one of all) {
-    const key = toKey(one.variant, one.store)
-    sums.set(key, { ...one, units: one.units + (sums.get(key)?.units ?? 0) })
-  }
-  return [...sums.values()].filter(({ units }) => units !== 0)
-}
-
-/** Returns the changes that lead from the units `before` to the units `after`. */
-export function subtractUnits(after: readonly StockUnits[], before: readonly StockUnits[]): StockUnits[] {
-  return sumUnits([...after, ...before.map((one) => ({ ...one, units: -one.units }))])
-}
-
 /**
- * The table `stock_committed`, which caches the units that open orders have yet to ship. It covers variants that
- * are not tracked too, so that starting to track one reads no order.
+ * The table `stock_committed`, which caches the units that open orders have yet to ship. It covers variants
+ * that are not tracked too, so that starting to track one reads no order.
  */
 export class CommittedTable extends Table {
   /**
-   * The module of orders sets this. It returns the committed units of the orders that the table does not include
-   * yet, or null if it can't tell.
+   * The module of orders sets this. It returns the committed units of the orders that the table does not
+   * include yet, or null if it can't tell.
    */
   listUnfilled: () => readonly StockUnits[] | null = () => []
 
@@ -49,25 +24,25 @@ export class CommittedTable extends Table {
   }
 
   /**
-   * Returns a function that counts committed units, until the next write. Returns null if they are not known: below
-   * their feature level, and for a moment after a shop with very many open orders has reached it.
+   * Returns a function that counts committed units, until the next write. Returns null if they are not known:
+   * below their feature level, and for a moment after a shop with very many open orders has reached it.
    */
   read(): CountCommitted | null {
     const unfilled = this.listUnfilled()
     if (unfilled === null) return null
     const rest = new Map(
-      sumUnits(unfilled).map(({ variant, store, units }) => [toKey(variant, store), units]),
+      sumUnits(unfilled).map(({ variant, store, units }) => [toStockKey(variant, store), units]),
     )
     const sql = 'SELECT units FROM stock_committed WHERE variant = ? AND store = ?'
     return (variant, store) =>
       (this.connection.oneValue<number>(sql, variant, toStoreColumn(store)) ?? 0) +
-      (rest.get(toKey(variant, store)) ?? 0)
+      (rest.get(toStockKey(variant, store)) ?? 0)
   }
 
-  /** Returns whether an open order has yet to get units from a store. It scans the table. */
+  /** Returns whether an open order has yet to get units from a store. */
   hasUnits(store: StoreId): boolean {
     return this.connection.exists(
-      'SELECT 1 FROM stock_committed WHERE store = ? AND units > 0 LIMIT 1',
+      `SELECT 1 FROM stock_committed WHERE store = ? AND store != '' AND units > 0 LIMIT 1`,
       store,
     )
   }

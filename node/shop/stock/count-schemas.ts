@@ -19,7 +19,10 @@ export type CountRow = z.infer<typeof countRowSchema>
 /** The schema of a {@link Count}. */
 export const countSchema = z.object({
   store: storeIdSchema.optional(),
-  /** Names the count in the history. A row that has changed a quantity under this reference doesn't apply again. */
+  /**
+   * Names the count in the history. A row that has changed a quantity under this reference doesn't apply
+   * again.
+   */
   reference: text().min(1).max(stockReferenceLengthMax).optional(),
   rows: z.array(countRowSchema).min(1).max(variantsMax),
   today: z.iso.date(),

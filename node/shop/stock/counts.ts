@@ -51,7 +51,10 @@ function applyCount(rows: StockRows, count: Count, index: LogIndex) {
 
 type StoredRow = [outcome: CountedRow['outcome'], quantity: number | null, committed: number, delta: number]
 
-/** Sets each quantity to the counted units less the committed ones. The result has a row for each of the count's. */
+/**
+ * Sets each quantity to the counted units less the committed ones. The result has a row for each of the
+ * count's.
+ */
 export const countStock = command('stock.count', {
   level: stocksLevel,
   body: countSchema,

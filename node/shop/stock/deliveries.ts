@@ -1,4 +1,6 @@
-/** A delivery adds units to a stock, once for each reference. With a source, it moves them between two stocks. */
+/**
+ * A delivery adds units to a stock, once for each reference. With a source, it moves them between two stocks.
+ */
 
 import { hash } from 'node:crypto'
 import { command, failed, succeeded } from '#node/core/module.ts'
@@ -32,7 +34,9 @@ function decideRow(rows: StockRows, delivery: Delivery, row: DeliveryRow, isRepe
     : { outcome: 'received', quantity: quantity + row.quantity }
 }
 
-/** Returns a failure if the source of a move has too few units of one of the `moved` rows, and otherwise null. */
+/**
+ * Returns a failure if the source of a move has too few units of one of the `moved` rows, and otherwise null.
+ */
 function checkSource({ stock, variants }: StockRows, { source }: Delivery, moved: readonly DeliveryRow[]) {
   if (source === undefined) return null
   const conflicts = moved.flatMap(({ variant, quantity: units }) => {
@@ -86,7 +90,8 @@ function applyDelivery(rows: StockRows, delivery: Delivery, index: LogIndex) {
     if (source) rows.stock.add({ variant, store: source.store, units: -quantity }, cause, index)
     rows.stock.add({ variant, store, units: quantity }, cause, index)
   }
-  // A delivery that has added nothing keeps its reference free, so it can be sent again once its variants are tracked.
+  // A delivery that has added nothing keeps its reference free, so it can be sent again once its variants are
+  // tracked.
   if (received.length > 0)
     rows.stock.deliveries.insert(reference, { day: today, hash: hashDelivery(delivery) })
   return succeeded(result)

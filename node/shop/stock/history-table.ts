@@ -39,7 +39,10 @@ export class StockHistoryTable extends Table {
     if (number % trimmedAtOnce === 0) this.connection.run(sql, variant, number - stockHistoryLengthMax)
   }
 
-  /** Returns whether a count with this reference and result has already changed a variant's quantity in a stock. */
+  /**
+   * Returns whether a count with this reference and result has already changed a variant's quantity in a
+   * stock.
+   */
   hasCount(variant: VariantId, store: StoreId | undefined, reference: string, counted: number): boolean {
     const sql = `SELECT 1 FROM stock_history
       WHERE variant = ? AND store = ? AND json ->> 'reference' = ? AND json ->> 'counted' = ? LIMIT 1`

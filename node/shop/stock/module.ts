@@ -13,6 +13,7 @@ import { StockService } from './service.ts'
 import { setStores } from './set-stores.ts'
 import { StockTable, stockEventTypes } from './stock-table.ts'
 import { stockItemSchema } from './stock.ts'
+import { parseStockKey } from './units.ts'
 import { updateStock } from './updates.ts'
 
 /** Stock. The log entry that places an order also takes its units. */
@@ -75,6 +76,11 @@ export const stockModule = defineModule({
             reference TEXT PRIMARY KEY COLLATE NOCASE, day TEXT NOT NULL, hash TEXT NOT NULL
           ) WITHOUT ROWID;`,
       },
+      {
+        level: 5,
+        additive: `CREATE INDEX store_stock_by_store ON store_stock (store);
+          CREATE INDEX stock_committed_in_stores ON stock_committed (store) WHERE store != '' AND units > 0;`,
+      },
     ],
   },
   rows: (database, rows) => {
@@ -100,6 +106,10 @@ export const stockModule = defineModule({
     },
     load: ({ stock, availability, products }, { type, subject }) => {
       if (type.startsWith('stock.')) return { stock: stock.listItems([subject as VariantId])[0] }
+      if (type === 'store-stock.updated') {
+        const { variant, store } = parseStockKey(subject)
+        return { stock: stock.listItems([variant], store)[0] }
+      }
       const product = availability.newestIndex() === 0 ? null : products.text(subject as Handle)
       const variants = product === null ? [] : parseProduct(product).variants
       const ids = variants.map((variant) => variant.id)

@@ -101,8 +101,8 @@ const countedPerEntry = 1_000
 type ReadOptions = QueryOptions & { readonly store?: StoreId | undefined }
 
 /**
- * Returns the value of a preview, or throws the error with which the command would fail. A query can't throw that
- * itself, because its sender would try another voter.
+ * Returns the value of a preview, or throws the error with which the command would fail. A query can't throw
+ * that itself, because its sender would try another voter.
  */
 function unwrap<Value>(result: CommandResult, schema: z.ZodType<Value>): Value {
   if (!result.ok) throw new SoukError(result.code, result.message, result.data)
@@ -146,9 +146,19 @@ export class StockService {
    */
   readonly wasAnySoldOut = trackValue(() => this.#availability.newestIndex() > 0)
 
-  /** Returns the stores, from the local replica. A cached page that reads them is rendered again if they change. */
-  readonly listStores = (): readonly Store[] => JSON.parse(this.#storesJson()) as Store[]
-  readonly #storesJson = trackValue(() => JSON.stringify(this.readStores().value))
+  /**
+   * Returns the stores, from the local replica. A cached page that reads them is rendered again if they
+   * change.
+   */
+  readonly listStores = (): readonly Store[] => this.#stores().value
+  readonly #stores = trackReads({
+    version: () => this.readStores().revision,
+    read: () => this.readStores(),
+    fingerprint: ({ revision }) => revision,
+  })
+  readonly #stockingIds = this.#trackAvailability((variant: VariantId) =>
+    this.#availability.listStores(variant).join(),
+  )
 
   constructor(context: Core<StockRows>, catalog: CatalogService) {
     this.#catalog = catalog
@@ -184,6 +194,12 @@ export class StockService {
    */
   #trackAvailability<Key, Value>(read: (key: Key) => Value): (key: Key) => Value {
     return trackReads({ version: () => this.#availability.version, read })
+  }
+
+  /** Returns the stores that have units of a variant, in the merchant's order. It reads the local replica. */
+  readonly listStocking = (variant: VariantId): readonly Store[] => {
+    const ids = this.#stockingIds(variant)
+    return ids === '' ? [] : this.listStores().filter(({ id }) => ids.split(',').includes(id))
   }
 
   /** Like `isSoldOut` and `isBackordered`, for many variants in one read that fills no cache. */
@@ -277,8 +293,9 @@ export class StockService {
   }
 
   /**
-   * Applies a count of any number of variants, each named once, and returns a result for each row. Each 1,000 rows
-   * are one log entry, so an error may leave the earlier rows applied. The same count can then be sent again.
+   * Applies a count of any number of variants, each named once, and returns a result for each row. Each 1,000
+   * rows are one log entry, so an error may leave the earlier rows applied. The same count can then be sent
+   * again.
    * @param toCommandId Makes the count idempotent for 24 hours. It returns the id for each batch, from 0.
    * @throws `not-found` for the store, `conflict`, `no-primary`, `outcome-unknown`
    */
@@ -322,7 +339,8 @@ export class StockService {
   }
 
   /**
-   * Returns a page of the changes of a variant's quantities, newest first. There are none below feature level 5.
+   * Returns a page of the changes of a variant's quantities, newest first. There are none below feature level
+   * 5.
    * @throws `no-primary`
    */
   async listHistory(variant: VariantId, page: StockHistoryQuery): Promise<StockHistoryEntry[]> {

@@ -35,7 +35,8 @@ export const setStores = command('stock.set-stores', {
     const deleted = before.value.filter(({ id }) => !ids.has(id))
     const use = deleted.map((store) => findUse(rows, store)).find((reason) => reason !== null)
     if (use !== undefined) return failed('conflict', use)
-    // Forget the negative quantities and those of deleted variants, so that a new store with this id starts at 0.
+    // Forget the negative quantities and those of deleted variants, so that a new store with this id starts
+    // at 0.
     for (const { id } of deleted) rows.stock.emptyStore(id, index)
     rows.stock.stores.put(stores, index)
     return succeeded({ revision: index })

@@ -8,7 +8,7 @@ import type { SettingRows } from '#node/shop/settings/settings-table.ts'
 import { dayMs } from '#util/durations.ts'
 import type { LogIndex, VariantId } from '#util/ids.ts'
 import type { AvailabilityTable } from './availability-table.ts'
-import { CommittedTable, type CountCommitted, type StockUnits } from './committed-table.ts'
+import { CommittedTable, type CountCommitted } from './committed-table.ts'
 import { DeliveryTable } from './deliveries-table.ts'
 import { StockEditsTable } from './edits-table.ts'
 import { StockHistoryTable } from './history-table.ts'
@@ -32,9 +32,18 @@ import {
 } from './stock.ts'
 import { StoreTable } from './stores-table.ts'
 import { stocksLevel, type StoreId } from './stores.ts'
+import { toStockKey, type StockUnits } from './units.ts'
 
-/** The events about the stock of a variant. Their subject is its id. */
-export const stockEventTypes = ['stock.updated', 'stock.sold-out', 'stock.available'] as const
+/**
+ * The events about the stock of a variant. Their subject is its id. That of a store's event is
+ * `STORE/VARIANT`, and its name differs, so that no program takes a store's quantity for the main stock.
+ */
+export const stockEventTypes = [
+  'stock.updated',
+  'stock.sold-out',
+  'stock.available',
+  'store-stock.updated',
+] as const
 
 /** The `shop.db` tables that stock commands use. */
 export type StockRows = CatalogRows & { readonly stock: StockTable; readonly availability: AvailabilityTable }
@@ -62,9 +71,9 @@ const storePageSql = `SELECT variant FROM stock WHERE variant > ? AND ${inCatalo
 const storeQuantitiesMax = { tracked: Number.MAX_SAFE_INTEGER, low: lowQuantityMax, 'sold-out': 0 }
 
 /**
- * The quantities of all stocks. The `stock` table has a row for each tracked variant, with its main stock. A deleted
- * variant keeps its rows, so that it has its stock again if it is restored. Every write also updates `availability`
- * and the history.
+ * The quantities of all stocks. The `stock` table has a row for each tracked variant, with its main stock. A
+ * deleted variant keeps its rows, so that it has its stock again if it is restored. Every write also updates
+ * `availability` and the history.
  */
 export class StockTable extends PublishingTable<typeof stockEventTypes> {
   readonly edits: StockEditsTable
@@ -107,6 +116,21 @@ export class StockTable extends PublishingTable<typeof stockEventTypes> {
     return { quantity: row.quantity, allowsOversell: row.allows_oversell === 1 }
   }
 
+  /**
+   * Returns a function like `get` for comparing many stocks, which reads each variant once. Use it until the
+   * next write.
+   */
+  createReader(): (variant: VariantId, store?: StoreId) => StockLevel | null {
+    const levels = new Map<VariantId, StockLevel | null>()
+    const quantities = new Map<VariantId, { store: StoreId; quantity: number }[]>()
+    return (variant, store) => {
+      const main = levels.getOrInsertComputed(variant, () => this.get(variant))
+      if (main === null || store === undefined) return main
+      const all = quantities.getOrInsertComputed(variant, () => this.stores.listQuantities(variant))
+      return { quantity: all.find((one) => one.store === store)?.quantity ?? 0, allowsOversell: false }
+    }
+  }
+
   /** Returns the level and the committed units of each variant in a stock. */
   list(variants: readonly VariantId[], store?: StoreId): VariantStock[] {
     const countCommitted = this.committed.read()
@@ -136,8 +160,8 @@ export class StockTable extends PublishingTable<typeof stockEventTypes> {
   }
 
   /**
-   * Adds units to a variant's quantity in a stock, or takes them if they are negative. Ignores a variant that is not
-   * tracked.
+   * Adds units to a variant's quantity in a stock, or takes them if they are negative. Ignores a variant that
+   * is not tracked.
    */
   add({ units, ...place }: StockUnits, cause: StockCause, index: LogIndex): void {
     const before = this.get(place.variant, place.store)
@@ -175,7 +199,8 @@ export class StockTable extends PublishingTable<typeof stockEventTypes> {
     const doneSql = 'SELECT 1 FROM stock WHERE variant = ? AND import_id = ? AND imported_at_ms > ?'
     if (before !== null && this.connection.exists(doneSql, variant, importId, nowMs - dayMs))
       return 'unchanged'
-    // A file that only says "available" ends the tracking of a sold-out variant, which would discard the stores' units.
+    // A file that only says "available" ends the tracking of a sold-out variant, which would discard the
+    // stores' units.
     if (imported === 'available' && this.#availability.listStores(variant).length > 0) return 'unchanged'
     const edit = toStockEdit(imported)
     const after = applyImportedStock(
@@ -265,6 +290,7 @@ export class StockTable extends PublishingTable<typeof stockEventTypes> {
 
   #writeInStore(variant: VariantId, store: StoreId, before: number, after: number, index: LogIndex): void {
     this.stores.setQuantity(variant, store, after)
+    this.appendEvent('store-stock.updated', toStockKey(variant, store))
     if (before > 0 === after > 0) return
     const stocked = this.stores.listQuantities(variant).filter(({ quantity }) => quantity > 0)
     this.#availability.setStores(

@@ -73,7 +73,9 @@ export type UpdatedLevel = StockLevel & Pick<VariantStock, 'committed'>
 export const variantStockSchema = z.object({
   variant: variantIdSchema,
   level: stockLevelSchema.nullable(),
-  /** The units that open orders have yet to ship. Absent until an upgrade is finalized and they are added up. */
+  /**
+   * The units that open orders have yet to ship. Absent until an upgrade is finalized and they are added up.
+   */
   committed: z.int().optional(),
 })
 /** A variant with its stock. */
@@ -88,7 +90,9 @@ export type StockConflict = {
   readonly onHand?: number | null
 }
 
-/** Returns the units on the shelf, or null if the variant is not tracked or its committed units are not known. */
+/**
+ * Returns the units on the shelf, or null if the variant is not tracked or its committed units are not known.
+ */
 export function countOnHand({ level, committed }: Pick<VariantStock, 'level' | 'committed'>): number | null {
   return level === null || committed === undefined ? null : level.quantity + committed
 }

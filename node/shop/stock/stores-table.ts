@@ -69,14 +69,14 @@ export class StoreTable extends Table {
     return this.connection.all(sql, variant)
   }
 
-  /** Returns whether a store has units of a variant that is in the catalog. It scans the table. */
+  /** Returns whether a store has units of a variant that is in the catalog. */
   hasUnits(store: StoreId): boolean {
     const sql = `SELECT 1 FROM store_stock WHERE store = ? AND quantity > 0
       AND EXISTS (SELECT 1 FROM variants WHERE id = variant) LIMIT 1`
     return this.connection.exists(sql, store)
   }
 
-  /** Returns the variants of which a store's quantity is not 0. It scans the table. */
+  /** Returns the variants of which a store's quantity is not 0. */
   listVariants(store: StoreId): VariantId[] {
     return this.connection.column('SELECT variant FROM store_stock WHERE store = ?', store)
   }

@@ -11,7 +11,9 @@ export const storesMax = 20
 /** The length limit of a store's id and of its name, in characters. */
 export const storeNameLengthMax = 60
 
-/** The id of a store, such as `hamburg`. Orders, rates and programs name the store by it, so it never changes. */
+/**
+ * The id of a store, such as `hamburg`. Orders, rates and programs name the store by it, so it never changes.
+ */
 export const storeIdSchema = z
   .string()
   .max(storeNameLengthMax)
@@ -28,8 +30,8 @@ export type Store = z.infer<typeof storeSchema>
 export const storesSchema = z.array(storeSchema).max(storesMax)
 
 /**
- * The setting with the stores. Only `stock.set-stores` writes it: the generic command `records.write` accepts no
- * name with a dot.
+ * The setting with the stores. Only `stock.set-stores` writes it: the generic command `records.write` accepts
+ * no name with a dot.
  */
 export const storesSetting: Setting<{ stores: Store[] }> = {
   name: 'stock.stores',

@@ -126,8 +126,8 @@ function restoreLevel([quantity, oversells, committed]: StoredLevel): UpdatedLev
 }
 
 /**
- * Changes the stock of some variants: all of them, or none. The result is their new stock, in the same order. An
- * update with a count needs `today`.
+ * Changes the stock of some variants: all of them, or none. The result is their new stock, in the same order.
+ * An update with a count needs `today`.
  */
 export const updateStock = command('stock.update', {
   level: 1,

@@ -62,6 +62,26 @@ function listPaidMethods({ history, paymentMethod }: Order): string[] {
   })
 }
 
+/** Returns the units of a variant that the open orders have yet to ship, and that no credit names. */
+function countCommitted({ readings }: RecordedShop, variant: string): number {
+  type Lines = { variant: string; quantity: number; returned: number; unshipped: number }[]
+  const lines = readings.flatMap(({ path, answer }) => {
+    const order = answer.body as { status: string; lines: Lines }
+    return /^orders\/o\w+$/.test(path) && ['placed', 'paid'].includes(order.status) ? order.lines : []
+  })
+  return sumBy(lines, (line) =>
+    line.variant === variant && line.returned < line.quantity ? line.unshipped : 0,
+  )
+}
+
+type Stock = { readonly variant: string; readonly quantity: number | null }
+
+function withUnits(stock: Stock, shop: RecordedShop) {
+  if (stock.quantity === null) return { ...stock, committed: null, onHand: null }
+  const committed = countCommitted(shop, stock.variant)
+  return { ...stock, committed, onHand: stock.quantity + committed }
+}
+
 /** Returns the cell with the gift cards' part of an order's payments or refunds. */
 function sumCards({ history }: Order, status: 'paid' | 'refunded'): string {
   const shares = history.flatMap((entry) => (entry.status === status ? (entry.giftCards ?? []) : []))
@@ -172,6 +192,25 @@ export const intendedChanges: readonly Change[] = [
         const { data } = item
         if (data?.withdrawal === undefined) return changeWithdrawal(item)
         return { ...item, data: { ...data, withdrawal: changeWithdrawal(data.withdrawal) } }
+      }),
+  },
+  {
+    name: 'the stock has the units that are `committed` and `onHand`',
+    paths: /^stock$/,
+    apply: (page: { items: Stock[] }, shop) => ({
+      ...page,
+      items: page.items.map((item) => withUnits(item, shop)),
+    }),
+  },
+  {
+    name: 'an event about stock has the units that are `committed` and `onHand`',
+    paths: /^events\?/,
+    apply: (events: { data: { stock?: { now: Stock | null } } }[], shop) =>
+      events.map((event) => {
+        const { stock } = event.data
+        return stock?.now
+          ? { ...event, data: { stock: { ...stock, now: withUnits(stock.now, shop) } } }
+          : event
       }),
   },
   {

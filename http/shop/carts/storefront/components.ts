@@ -23,15 +23,18 @@ import { listGifts } from '#http/shop/carts/promotions.ts'
 import { isAvailable } from '#http/shop/carts/serializers.ts'
 import { listShortages } from '#http/shop/carts/shortages.ts'
 import { additionNotices } from '#http/shop/carts/slots.ts'
+import { isPickupOnly, listItemStores } from '#http/shop/carts/stores.ts'
 import { describePreorder } from '#http/shop/catalog/backorders.ts'
 import { toShownItems } from '#http/shop/catalog/shown-prices.ts'
 import { unitPriceNote } from '#http/shop/catalog/storefront/price-notes.ts'
+import { nameStores } from '#http/shop/catalog/stores.ts'
 import { translateItemTitle } from '#http/shop/catalog/titles.ts'
 import { readSavedCode } from '#http/shop/discounts/link.ts'
 import { isPricedByAddress } from '#http/shop/quotes/hooks.ts'
 import type { CartQuote } from '#http/shop/quotes/serializers.ts'
 import { totalsHtml } from '#http/shop/quotes/totals.ts'
 import type { CartItemView, CartLineView, CartView } from '#node/shop/carts/cart.ts'
+import { getStore } from '#node/shop/quotes/shipping.ts'
 import type { Shortage } from '#node/shop/stock/stock.ts'
 
 type LineSelector = VariantSelector & Pick<CartItemView, 'metadata'>
@@ -68,10 +71,15 @@ export function itemUnitPrice({ i18n, node }: AppContext, item: CartItemView, cu
   return unitPriceNote(i18n, { amount: item.unitPrice, currency }, node.quotes.measurement(item.variant))
 }
 
-function backorderRemark(shop: AppContext, item: CartItemView | undefined): Html | '' {
+/**
+ * Renders when and how an item can be had, unless it ships at once. An order from a `store` has no backorder.
+ */
+function backorderRemark(shop: AppContext, item: CartItemView | undefined, store?: string): Html | '' {
   const release = item && shop.node.orders.findRelease(item.variant)
   if (release) return remark(describePreorder(shop.i18n, release))
-  const extent = item && findBackorder(shop, item)
+  if (item && isPickupOnly(shop, item))
+    return remark(shop.i18n.t('product.pickupAt', { stores: nameStores(listItemStores(shop, item)) }))
+  const extent = item && store === undefined && findBackorder(shop, item)
   return extent ? remark(shop.i18n.t(`backorder.${extent}`)) : ''
 }
 
@@ -97,13 +105,13 @@ export function itemRemark(
   shop: AppContext,
   { currency, complete }: CartView,
   item: CartItemView,
-  shortages: readonly Shortage[],
+  { shortages, quoted }: { readonly shortages: readonly Shortage[]; readonly quoted: CartQuote },
 ): Html | '' {
   const { i18n } = shop
   // The server of an incomplete cart may not know of a product that is on sale.
   if (!item.forSale) return remark(i18n.t(complete ? 'cart.gone' : 'cart.unchecked'))
   if (!isAvailable(shop, item)) return remark(i18n.t('cart.soldOut'))
-  const stock = html`${backorderRemark(shop, item)}${findBackorder(shop, item) ? '' : shortageRemark(i18n, item, shortages)}`
+  const stock = html`${backorderRemark(shop, item, getStore(quoted))}${findBackorder(shop, item) ? '' : shortageRemark(i18n, item, shortages)}`
   if (item.previousPrice === undefined) return stock
   const price = i18n.money(item.previousPrice, currency)
   return html`${stock}${remark(i18n.t('cart.priceWas', { price }))}`

@@ -106,7 +106,7 @@ function itemRow(
   cart: CartView,
   item: CartItemView,
   shown: CartItemView,
-  { shortages }: Estimate,
+  estimate: Estimate,
 ): Html {
   const { i18n } = shop
   const { currency } = cart
@@ -127,7 +127,7 @@ function itemRow(
     <div class="item-details breakable">
       ${forSale ? textLink(href, title) : html`<span>${title}</span>`} ${metadataHtml(shop, item)}
       ${smallText(i18n.t(prices.price === prices.net ? 'cart.each' : 'cart.eachWithTax', prices), 'subline')}
-      ${itemUnitPrice(shop, shown, currency)} ${itemRemark(shop, cart, shown, shortages)}
+      ${itemUnitPrice(shop, shown, currency)} ${itemRemark(shop, cart, shown, estimate)}
     </div>
     ${quantityField(shop, item, available)}
     <strong class="sum">${available && i18n.money(item.lineTotal, currency)}</strong>

@@ -12,6 +12,7 @@ import { productPath } from '#http/shop/catalog/paths.ts'
 import { cardPrice } from '#http/shop/catalog/prices.ts'
 import { toShownProduct } from '#http/shop/catalog/shown-prices.ts'
 import { productCardNotes } from '#http/shop/catalog/slots.ts'
+import { isGone } from '#http/shop/catalog/stores.ts'
 import { translateTitle } from '#http/shop/catalog/titles.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { findFormerPrice, type Variant } from '#node/shop/catalog/variant.ts'
@@ -61,7 +62,7 @@ function findSecondPhoto({ product, otherVariants = [], image: shown }: ListedPr
 function showsMainPhoto({ node }: SharedContext, { product, variant, image }: ListedProduct): boolean {
   const opened =
     product.variants.find((item) => item.id === variant) ??
-    findDefaultVariant(product, ({ id }) => node.stock.isSoldOut(id))
+    findDefaultVariant(product, (one) => isGone(node, one))
   return (createPhotoFinder(product)(opened)?.src ?? null) === image
 }
 
@@ -78,7 +79,10 @@ export function card(shop: SharedContext, listed: ListedProduct, isAtTop = false
   const delay = isSoldOut ? '' : describeDelay(shop, variants)
   const isOnSale = variants.some((one) => findFormerPrice(one) !== null && !node.stock.isSoldOut(one.id))
   const statusBadge = isSoldOut
-    ? badge(i18n.t('product.soldOut'), 'sold-out')
+    ? badge(
+        i18n.t(variants.every((one) => isGone(node, one)) ? 'product.soldOut' : 'product.inStoreOnly'),
+        'sold-out',
+      )
     : isOnSale && badge(i18n.t('product.sale'), 'sale')
   const focalPoint = product.images.find((item) => item.src === image)?.focalPoint
   const second = findSecondPhoto(listed)

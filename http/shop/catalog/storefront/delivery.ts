@@ -8,6 +8,7 @@ import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { countryName } from '#http/shop/addresses/countries.ts'
 import { findBackorderDate, describePreorder, findPreorderDate } from '#http/shop/catalog/backorders.ts'
 import { addTax, findAddedRate } from '#http/shop/catalog/shown-prices.ts'
+import { listOffering, listStocking, nameStores } from '#http/shop/catalog/stores.ts'
 import { getShippingClass, type Variant } from '#node/shop/catalog/variant.ts'
 import { priceVariant } from '#node/shop/currency/prices.ts'
 import { convertDiscount, type Advertised } from '#node/shop/discounts/discount.ts'
@@ -101,6 +102,8 @@ function findDelivery(shop: SharedContext, variant: Variant, advertised: readonl
  * its entered price, not the shown one.
  */
 export function shipsFreeAtHome(shop: SharedContext, variant: Variant): boolean {
+  // What only a store has is not shipped at all.
+  if (shop.node.stock.isSoldOut(variant.id) && listOffering(shop.node, variant).length > 0) return false
   const advertised = convertAll(shop, shop.node.quotes.listAdvertisedShipping(variant.id))
   return findDelivery(shop, variant, advertised)?.shipsFree ?? false
 }
@@ -196,6 +199,17 @@ export function stockNote(shop: SharedContext, variant: Variant): Html | '' {
   return branding.theme.lowStockNote && node.stock.isLow(variant.id)
     ? paragraph(i18n.t('product.lowStock'), 'remark low-stock')
     : ''
+}
+
+/** Renders the note that names the stores which have a variant. The note never reveals a quantity. */
+export function storesNote({ i18n, node }: SharedContext, variant: Variant): Html | '' {
+  const offering = node.stock.isSoldOut(variant.id) ? listOffering(node, variant) : []
+  if (offering.length > 0)
+    return paragraph(i18n.t('product.pickupAt', { stores: nameStores(offering) }), 'remark')
+  const stores = listStocking(node, variant)
+  return stores.length === 0
+    ? ''
+    : paragraph(i18n.t('product.inStores', { stores: nameStores(stores) }), 'muted')
 }
 
 /** Renders the notes about a variant's delivery time and free shipping. */

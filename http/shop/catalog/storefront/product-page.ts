@@ -23,6 +23,7 @@ import {
   productViews,
   productInputs,
 } from '#http/shop/catalog/slots.ts'
+import { isGone } from '#http/shop/catalog/stores.ts'
 import { translateProductTexts, translateTitle, getCardNaming } from '#http/shop/catalog/titles.ts'
 import { nameCardVariant } from '#node/shop/catalog/card-names.ts'
 import { translateVariantTitle } from '#node/shop/catalog/line-title.ts'
@@ -32,7 +33,7 @@ import { parseHandle } from '#util/ids.ts'
 import { toProductContext, toValueContext } from '#util/text-contexts.ts'
 import { card } from './card.ts'
 import { isColorOption, swatch } from './colors.ts'
-import { deliveryNotes, listPromises, type Promises, stockNote } from './delivery.ts'
+import { deliveryNotes, listPromises, type Promises, stockNote, storesNote } from './delivery.ts'
 import { gallery, listPhotos, zoomDialog, galleryScript } from './gallery.ts'
 import {
   selectVariant,
@@ -117,7 +118,7 @@ function variantChoice(
     label: nameVariant(i18n, product, one),
     isChosen: one === variant,
     isAvailable: true,
-    isSoldOut: node.stock.isSoldOut(one.id),
+    isSoldOut: isGone(node, one),
   }))
   return chooser({ name: i18n.t('product.choose'), field: 'variant', values })
 }
@@ -138,7 +139,7 @@ function buyForm(
 ): Html {
   const { i18n, node } = shop
   const { variant, promotions, shipsFree } = chosen
-  const isSoldOut = node.stock.isSoldOut(variant.id)
+  const isSoldOut = isGone(node, variant)
   const path = productPath(product.handle)
   const showChoice = html`<noscript>
     <button class="link" formmethod="get" formaction="${path}" formnovalidate>
@@ -165,7 +166,7 @@ function buyForm(
       >
         ${variantChoice(shop, product, chosen)}
       </div>
-      ${inputs}${stockNote(shop, variant)}
+      ${inputs}${stockNote(shop, variant)}${storesNote(shop, variant)}
       <div class="buy row">
         <input
           type="number"
@@ -259,7 +260,7 @@ export function productPage({ shop, query }: Omit<SharedVisit, 'params'>, stored
   const product = withVendorAttributes(shop.node, toShownProduct(shop, stored))
   const { handle, tags, vendor } = product
   const { title, description, seoTitle, seoDescription } = translateProductTexts(i18n, product)
-  const chosen = selectVariant(product, query, ({ id }) => shop.node.stock.isSoldOut(id))
+  const chosen = selectVariant(product, query, (one) => isGone(shop.node, one))
   const { variant } = chosen
   const shown = { product, variant }
   const photos = listPhotos(product, variant)
@@ -319,7 +320,7 @@ export function resolveVariant(
   if (name === undefined) return { fields }
   const product = requireActiveProduct(shop, parseHandle(name))
   const { variant, isExact } = selectVariant(product, fields)
-  if (isExact && !shop.node.stock.isSoldOut(variant.id)) return { fields: { ...others, variant: variant.id } }
+  if (isExact && !isGone(shop.node, variant)) return { fields: { ...others, variant: variant.id } }
   const typed = Object.fromEntries(
     Object.entries(others).filter(([field]) => /^(option\d+|quantity)$/.test(field)),
   )

@@ -20,6 +20,7 @@ import { omitUndefined } from '#util/id-schemas.ts'
 import type { CommandId, OrderId } from '#util/ids.ts'
 import { describeFailure, type Failure } from './components.ts'
 import { readMoney } from './payment.ts'
+import { readStock } from './returns.ts'
 import { parseTracking } from './ship.ts'
 import { readShipmentLines } from './shipments.ts'
 
@@ -131,13 +132,16 @@ function readShipment({ order, typed, revision = Infinity }: Submission): Readin
 }
 
 /** Reads the form of an awaited return. `restock` counts only for units that have arrived. */
-function readReturn({ order, typed }: Submission): Reading {
+function readReturn({ shop, order, typed }: Submission): Reading {
   const { entry, restock } = check(z.object({ entry: integer(0), restock: flag }), typed, 'form')
   const lines = order.lines.map((_, line) => ({
     line,
     quantity: check(integer(0), typed[`returned-${line}`], 'form') ?? 0,
   }))
-  return { fields: { entry, lines, ...(typed['status'] === 'return-received' && { restock }) } }
+  if (typed['status'] !== 'return-received') return { fields: { entry, lines } }
+  const errors: Record<string, string> = {}
+  const stock = readStock(shop, order, { typed, errors }, restock ? lines : [], `store-${entry}`)
+  return hasErrors(errors) ? { errors } : { fields: { entry, lines, restock, ...stock } }
 }
 
 /**

@@ -95,10 +95,10 @@ function describeEvent(order: OrderRecord, shown: HistoryEvent): string {
 }
 
 /** The fields that describe an event's goods. Most kinds of events have none of these fields. */
-type Goods = Pick<EntryFields, 'credit' | 'restock' | 'isReturn' | 'awaited' | 'returned' | 'claim'>
+type Goods = Pick<EntryFields, 'credit' | 'restock' | 'store' | 'isReturn' | 'awaited' | 'returned' | 'claim'>
 
 function describeGoods(
-  { i18n }: AppContext,
+  { i18n, node }: AppContext,
   order: OrderRecord,
   lines: OrderRecord['lines'],
   {
@@ -106,6 +106,7 @@ function describeGoods(
     index,
     credit,
     restock,
+    store,
     isReturn,
     awaited,
     claim,
@@ -135,7 +136,11 @@ function describeGoods(
     credit?.fee !== undefined && t('less a fee of {amount}', { amount: money(credit.fee) }),
     unassigned < 0 && t('{amount} of it credited earlier', { amount: money(-unassigned) }),
     awaited ? t('to be sent back') : isReturn && t('returned from a shipment'),
-    restock !== undefined && (restock ? t('restocked') : t('not restocked')),
+    store
+      ? t('restocked in {store}', {
+          store: node.stock.listStores().find(({ id }) => id === store)?.name ?? store,
+        })
+      : restock !== undefined && (restock ? t('restocked') : t('not restocked')),
     ...unsent,
   ]
   return capitalize(parts.filter(Boolean).join(', '))

@@ -132,7 +132,9 @@ async function orderView(
   await shop.node.catalog.preloadInSlices(order.lines)
   const pickup = pickupCard(visit, order)
   const requested = await scannedReturns.render(visit, order)
-  const returns = [...returnCards(visit, order), ...requested.flat()].filter((content) => content !== '')
+  const returns = [...returnCards(visit, order, state), ...requested.flat()].filter(
+    (content) => content !== '',
+  )
   const head = html`<h2>${orderLink(order)} ${statusBadge(shop, order)}</h2>
     ${staleNotice({ stale })}`
   const cards = [pickup, returns]

@@ -309,7 +309,7 @@ async function orderView(visit: AdminVisit, given?: FormValues, failure: Failure
   }
   const mainCards = [
     itemsTable(shop, toVisibleOrder(staff, order)),
-    ...returnCards(visit, order),
+    ...returnCards(visit, order, state),
     await shipmentCards(visit, order, state, await isErased(shop, order)),
     ...Object.entries(steps).flatMap(([name, card]) => (name === next ? [] : [card])),
     parcelLeftCard(visit, order, state),

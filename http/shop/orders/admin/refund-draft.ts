@@ -32,7 +32,7 @@ import { computeCredit, valueKept, type Credit } from '#node/shop/quotes/credits
 import { sumGross } from '#node/shop/quotes/totals.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import { readMoney } from './payment.ts'
-import { readRestock } from './returns.ts'
+import { readRestock, readStock } from './returns.ts'
 
 /** What the refund form asks for. Amounts are in minor units. */
 export type RefundDraft = {
@@ -172,6 +172,7 @@ export function readRefundDraft(shop: AppContext, order: OrderRecord, typed: For
     to: refund > 0 ? 'refunded' : 'credited',
     lines: goods.lines.map(toChangeLine),
     shipping,
+    ...readStock(shop, order, { typed, errors }, restock && !isUncollected ? toLineUnits(quantities) : []),
     ...omitUndefined({
       amount: refund || extra || undefined,
       shippingAmount: shippingAmount || undefined,

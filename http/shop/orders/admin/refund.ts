@@ -88,7 +88,7 @@ import {
   sumUnassigned,
   type RefundDraft,
 } from './refund-draft.ts'
-import { restockChoice } from './returns.ts'
+import { restockChoice, stockChoice } from './returns.ts'
 
 /**
  * The revision of an order that has just been placed. A revision is the number of entries in the order's
@@ -205,6 +205,7 @@ function choicesHtml(shop: AppContext, order: OrderRecord, state: FormState): Ht
       <h2>${t('Items')} ${smallText(textLink(`${refundHref(order)}?all=true`, t('Select all')))}</h2>
       ${table('list amounts returns', heads, rows)}
       ${hasShipment(order) ? restockChoice(state.typed, order, shop.node.supports({ level: 5 })) : restockCheckbox(state.typed)}
+      ${stockChoice(shop, order, state)}
       ${isPartiallyShipped(order) && typedBox(state.typed, 'isReturn', returnLabel)}
       ${hidden({ settles: state.typed['settles'] })}
       ${unassigned > 0 && typedBox(state.typed, 'alreadyCredited', assignment)}
@@ -253,7 +254,13 @@ function listRows(order: OrderRecord, { goods, extra, rounding, refund }: Refund
  */
 function describeDraft({ change }: RefundDraft, isAtGateway: boolean): string {
   if (change === null) return ''
-  const { restock: _restock, awaitsReturn: _awaitsReturn, isUncollected: _isUncollected, ...money } = change
+  const {
+    restock: _restock,
+    store: _store,
+    awaitsReturn: _awaitsReturn,
+    isUncollected: _isUncollected,
+    ...money
+  } = change
   return computeCommandId('draft', [money, isAtGateway])
 }
 

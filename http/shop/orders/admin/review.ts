@@ -100,6 +100,10 @@ function reviewForm({ shop, staff }: AdminVisit, review: Review, page: OrderPage
     tHtml(
       'Repeat your own lost changes. <strong>API keys that you revoked since the backup are back</strong>, and bank details, webhooks, prices, exchange rates, discount codes and stock are as they were then.',
     ),
+    tLink(
+      'If you track <a>stock</a>, receive the deliveries and moves since the backup again. Then count it, in each store too.',
+      '/admin/stock',
+    ),
     findTender(shop) &&
       tLink(
         '<a>Gift cards</a> have got back what they spent since the backup, so new orders that older cards pay are held too. Take off what your copies of the lost orders name, and let your tills repeat their debits.',

@@ -11,6 +11,7 @@ import { readIfMatch } from '#http/core/routes/versions.ts'
 import { invalidAddress, readContactFields } from '#http/shop/addresses/api-input.ts'
 import { loadPathOrder } from '#http/shop/orders/actions.ts'
 import { previewCardRefund } from '#http/shop/orders/payment/gift-cards.ts'
+import { returnStoreField } from '#http/shop/orders/return-store.ts'
 import {
   cardSharesResponse,
   pathOrder,
@@ -82,6 +83,7 @@ const goodsFields = {
         'were for `lines` and the shipping. Only the rest of their value is credited',
     ),
   restock: restockField,
+  store: returnStoreField,
   settles: settlesField,
   awaitsReturn: z
     .boolean()

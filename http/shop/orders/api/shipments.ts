@@ -11,6 +11,7 @@ import { lookupProblems } from '#http/core/routes/problems.ts'
 import { dryRunQuery, flagSchema, requestObject } from '#http/core/routes/request-schemas.ts'
 import { responseObject } from '#http/core/routes/response-schemas.ts'
 import { unitFields } from '#http/shop/catalog/response-schemas.ts'
+import { returnStoreField } from '#http/shop/orders/return-store.ts'
 import {
   hasLeftField,
   orderChangeSpec,
@@ -172,6 +173,7 @@ export const shipmentRoutes = [
     body: requestObject('ReturnReceipt', {
       ...returnFields,
       restock: z.boolean().describe('Whether they are fit for sale'),
+      store: returnStoreField,
     }),
     handler: commitBody('return-received'),
   }),

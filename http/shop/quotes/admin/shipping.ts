@@ -78,12 +78,15 @@ function describeDelivery({ deliveryDays }: ShippingRate): string {
 
 function rateRow(shop: AppContext, rate: ShippingRate): Cells {
   const { name, price, freeFrom } = rate
+  const store = shop.node.stock.listStores().find(({ id }) => id === rate.pickup?.store)
   const freeNote =
     freeFrom === null ? '' : smallText(t('Free from {amount}', { amount: formatMoney(shop, freeFrom) }))
   return [
     withDetail(
       textLink(`${path}/${fingerprint(rate)}`, name),
-      [rate.pickup && t('Pickup'), describeDelivery(rate)].filter(Boolean).join(' · '),
+      [rate.pickup && t('Pickup'), store && t('from the stock of {name}', store), describeDelivery(rate)]
+        .filter(Boolean)
+        .join(' · '),
     ),
     describeConditions(shop, rate),
     html`${price === 0 ? t('price|Free') : formatMoney(shop, price)} ${freeNote}`,
@@ -162,7 +165,12 @@ function listView({ shop }: AdminVisit, message: Content): View {
   return settingsView(t('Shipping rates'), body)
 }
 
-function pickupInput(input: InputTypes) {
+function pickupInput(input: InputTypes, shop: AppContext) {
+  const stores = shop.node.stock.listStores().map(({ id, name }) => [id, name] as const)
+  const store = input.select(t('Items come from'), [['', t('Main stock')], ...stores], {
+    marker: '',
+    hint: t('A store’s pickup is offered only if that store has all the items.'),
+  })
   const parts = {
     isPickup: input.checkbox(t('Customers pick the order up'), {
       hint: t('It is taxed at your shop’s location.'),
@@ -174,10 +182,12 @@ function pickupInput(input: InputTypes) {
         missing: t('Enter the address for pickups.'),
       })
       .onlyIf((typed) => Boolean(typed['isPickup'])),
+    store: stores.length === 0 ? input.hidden() : store.default(''),
   }
   return input.group(parts).convert<ShippingRate['pickup']>(
-    ({ instructions }) => (instructions === null ? undefined : { instructions }),
-    (pickup) => ({ isPickup: true, ...pickup }),
+    ({ instructions, store: id }) =>
+      instructions === null ? undefined : { instructions, ...(id && { store: id }) },
+    (pickup) => ({ isPickup: true, ...pickup, store: pickup?.store ?? '' }),
   )
 }
 
@@ -206,7 +216,7 @@ function rateInputs(input: InputTypes, { shop }: AdminVisit) {
     freeFrom: input
       .money(t('Free from'), { hint: t('The order value, less a discount code. Promotions don’t lower it.') })
       .optional(),
-    pickup: pickupInput(input),
+    pickup: pickupInput(input, shop),
     countries: countriesInput(country),
     only: places(
       t('Only in'),

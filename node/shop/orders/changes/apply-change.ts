@@ -34,6 +34,7 @@ import {
   withTracking,
 } from '#node/shop/orders/shipments/shipment-rules.ts'
 import { listShipments } from '#node/shop/orders/shipments/shipments.ts'
+import { checkRestocking } from '#node/shop/orders/stock/restocking.ts'
 import type { LogIndex, OrderId, UserId } from '#util/ids.ts'
 import { withCards } from './card-refunds.ts'
 import { billExchange, restoreCredited, planRestoring, voidsCredit } from './credit-voids.ts'
@@ -279,6 +280,7 @@ export function applyTransition(tables: OrderRows, change: TransitionBody, posit
     checkTracking(tables, before, plan) ??
     checkRequested(tables, before, change, plan) ??
     checkStorable(tables, before, change, plan) ??
+    checkRestocking(tables, before, change, () => withEntry(before, toEntry(change, plan))) ??
     planRestoring(tables, before, change, plan)
   if ('problem' in restoring) return reject(restoring, before)
   const { repriced, follows } = restoring

@@ -15,6 +15,9 @@ import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { listUnshippedLines, pickLines } from '#node/shop/orders/shipments/fulfillment.ts'
 import { listSurplusGifts } from '#node/shop/orders/shipments/gifts.ts'
+import { toStockUnits } from '#node/shop/orders/stock/order-units.ts'
+import { getStore } from '#node/shop/quotes/shipping.ts'
+import type { StockUnits } from '#node/shop/stock/units.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
 import { createEntry } from './entries.ts'
@@ -38,7 +41,7 @@ function toVoided({ order, plan }: CreditVoid): OrderRecord {
 function checkCreditVoid(
   tables: OrderRows,
   planned: CreditVoid,
-  released: OrderRecord['lines'],
+  released: readonly StockUnits[],
   ignoreLimits = false,
 ): Rejection | null {
   const before = planned.order
@@ -98,8 +101,12 @@ export function planRestoring(
   // Undoing an exchange frees its units, such as a sold-out gift that goes back to the original order.
   const related = listRelated(withVersions(tables.orders.read, versions), versions[0]!)
   const released = [
-    ...(plan.voidsReturn && change.restock !== false ? listUnshippedLines(order) : []),
-    ...listSurplusGifts(related).flatMap((one) => pickLines(one.order, one.lines)),
+    ...(plan.voidsReturn && change.restock !== false
+      ? toStockUnits(getStore(order), listUnshippedLines(order))
+      : []),
+    ...listSurplusGifts(related).flatMap((one) =>
+      toStockUnits(getStore(one.order), pickLines(one.order, one.lines)),
+    ),
   ]
   const rejection =
     voiding === null

@@ -8,6 +8,7 @@ import type { EntryFields } from '#node/shop/orders/ledger/entry.ts'
 import { personalKeysSchema } from '#node/shop/orders/metadata.ts'
 import { orderStepSchema, referenceLengthMax, releasableHoldSchema } from '#node/shop/orders/order.ts'
 import { trackingSchema } from '#node/shop/orders/shipments/tracking.ts'
+import { storeIdSchema } from '#node/shop/stock/stores.ts'
 import { orderIdSchema, text, userIdSchema } from '#util/id-schemas.ts'
 import { nested, withValues, type Message } from '#util/message.ts'
 import { metadataPatchSchema } from '#util/metadata.ts'
@@ -93,6 +94,11 @@ export const transitionBody = z.object({
   fee: z.int().min(1).optional(),
   /** Whether credited, canceled or received units go back into stock. By default, only unshipped units do. */
   restock: z.boolean().optional(),
+  /**
+   * The store that gets the returned units that are restocked, or null for the main stock. By default, the
+   * order's.
+   */
+  store: storeIdSchema.nullable().optional(),
   /**
    * For `refunded` and `credited`: the shipped units among `lines` have yet to come back. The order then
    * awaits their return. It can't be combined with `restock: true`.

@@ -3,14 +3,12 @@
  * again, and gets a new payment deadline.
  */
 
-import { sumByVariant } from '#crdt/lines.ts'
 import { findErasureProblem } from '#node/shop/orders/erased-customer.ts'
 import { findLatest } from '#node/shop/orders/ledger/events.ts'
 import { isInReview } from '#node/shop/orders/ledger/holds.ts'
 import { countDocuments, listDueDocuments } from '#node/shop/orders/ledger/invoicing.ts'
 import { isOpenStatus, isSale } from '#node/shop/orders/ledger/ledger.ts'
 import { canExpire, isByStaff } from '#node/shop/orders/ledger/lifecycle.ts'
-import { countPlaces } from '#node/shop/orders/ledger/places.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { startConfirmation, startDeadline } from '#node/shop/orders/placing/deadlines.ts'
@@ -18,7 +16,11 @@ import { isErased } from '#node/shop/orders/placing/insert.ts'
 import { toCustomer } from '#node/shop/orders/placing/pricing.ts'
 import { withBackorders } from '#node/shop/orders/shipments/fulfillment.ts'
 import { hasShipment } from '#node/shop/orders/shipments/shipments.ts'
+import { listStockChanges } from '#node/shop/orders/stock/order-units.ts'
+import { toExistingStock, withExistingStore } from '#node/shop/orders/stock/restocking.ts'
+import { getStore } from '#node/shop/quotes/shipping.ts'
 import { canSell } from '#node/shop/stock/stock.ts'
+import { sumUnits, type StockUnits } from '#node/shop/stock/units.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import { withValues } from '#util/message.ts'
 import type { Rejection } from './order-change.ts'
@@ -64,19 +66,20 @@ export function checkLimits(
   tables: OrderRows,
   before: OrderRecord,
   after: OrderRecord,
-  released: OrderRecord['lines'] = [],
+  released: readonly StockUnits[] = [],
 ): Rejection | null {
   const path = 'ignoreLimits'
-  const earlier = countPlaces(before).stock
-  const later = countPlaces(after).stock
-  const needed = before.lines.map((line, index) => ({ ...line, quantity: earlier[index]! - later[index]! }))
-  const freed = released.map((line) => ({ ...line, quantity: -line.quantity }))
-  for (const { variant, title, quantity: units } of sumByVariant([...needed, ...freed])) {
-    if (units > 0 && (tables.variants.get(variant) === null || !canSell(tables.stock.get(variant), units)))
+  const { returned, other } = listStockChanges(before, after)
+  const changes = sumUnits([...returned, ...other, ...released].map((one) => toExistingStock(tables, one)))
+  for (const { variant, store, units: added } of changes) {
+    if (
+      added < 0 &&
+      (tables.variants.get(variant) === null || !canSell(tables.stock.get(variant, store), -added))
+    )
       return {
         problem: withValues('the order needs {count} × {title}, and fewer are in stock', {
-          count: units,
-          title,
+          count: -added,
+          title: before.lines.find((line) => line.variant === variant)!.title,
         }),
         path,
       }
@@ -156,5 +159,5 @@ export function reopen(
   const discount = findDiscount(tables, order)
   if (discount !== null)
     tables.discounts.use(discount, order.id, discount.isOncePerCustomer ? toCustomer(tables, order) : null)
-  return { ...order, lines: withBackorders(tables, order.lines) }
+  return { ...order, lines: withBackorders(tables, order.lines, getStore(withExistingStore(tables, order))) }
 }

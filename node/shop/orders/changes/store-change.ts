@@ -21,6 +21,8 @@ import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { listPreorderedDownloads, isReadyToComplete } from '#node/shop/orders/shipments/fulfillment.ts'
 import { hasShipment, isShipment, isShipmentUndo } from '#node/shop/orders/shipments/shipments.ts'
+import { listStockChanges } from '#node/shop/orders/stock/order-units.ts'
+import { toExistingStock, withExistingStore } from '#node/shop/orders/stock/restocking.ts'
 import type { LogIndex } from '#util/ids.ts'
 import { bySystem } from './entries.ts'
 import { withSettlement } from './settlement.ts'
@@ -30,18 +32,12 @@ import { withSettlement } from './settlement.ts'
  * if the order ends unshipped. It also removes the payment deadline and the order's share of the limits on
  * unpaid orders, once they no longer apply.
  */
-function release(
-  { deadlines, discounts, stock, unpaid }: OrderRows,
-  before: OrderRecord,
-  after: OrderRecord,
-  index: LogIndex,
-): void {
-  const [earlier, later] = [countPlaces(before), countPlaces(after)]
-  for (const [line, { variant }] of after.lines.entries()) {
-    const units = later.stock[line]! - earlier.stock[line]!
-    const reason = later.restocked[line] === earlier.restocked[line] ? 'order' : 'return'
-    if (units !== 0) stock.add({ variant, units }, { reason, order: after.id }, index)
-  }
+function release(tables: OrderRows, before: OrderRecord, after: OrderRecord, index: LogIndex): void {
+  const { deadlines, discounts, stock, unpaid } = tables
+  const { returned, other } = listStockChanges(before, after)
+  for (const units of returned)
+    stock.add(toExistingStock(tables, units), { reason: 'return', order: after.id }, index)
+  for (const units of other) stock.add(units, { reason: 'order', order: after.id }, index)
   const code = after.quote?.discountCode ?? null
   if (isAborted(before.status, after.status) && !hasShipment(after)) {
     if (code !== null) discounts.release(code, after.id)
@@ -95,9 +91,10 @@ function withMarks(order: OrderRecord): OrderRecord {
 export function recordEntry(
   tables: OrderRows,
   before: OrderRecord,
-  after: OrderRecord,
+  given: OrderRecord,
   index: LogIndex,
 ): OrderRecord {
+  const after = withExistingStore(tables, given)
   const stored = tables.orders.rewrite(after, index)
   publishEntry(tables, before.status, after)
   release(tables, before, after, index)

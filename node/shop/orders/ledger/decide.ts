@@ -7,11 +7,12 @@ import { sumBy } from 'es-toolkit/math'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderItems, OrderStatus } from '#node/shop/orders/parts.ts'
 import { hasShipment, isUnshipping } from '#node/shop/orders/shipments/shipments.ts'
+import { getStore } from '#node/shop/quotes/shipping.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import { sumCredits } from './credits.ts'
 import { followStatus, moveUnits } from './decide-units.ts'
 import { createSums, subtractStates, type Counts, type Effects, type Sums } from './effects.ts'
-import type { EntryKind, HistoryEntry } from './entry.ts'
+import type { EntryFields, EntryKind, HistoryEntry } from './entry.ts'
 import { getCredit, listEvents } from './events.ts'
 import { listEntries, type LedgerOrder } from './history.ts'
 import { findEnd, findFirstCurrent, isOpenStatus, isSale, listSteps, findCancellation } from './ledger.ts'
@@ -166,10 +167,12 @@ function decideEffects(
  * order of the old shape gets today's shape.
  */
 export function extendHistory(order: LedgerOrder, given: HistoryEntry): HistoryEntry[] {
-  const entry = omitUndefined(given) as HistoryEntry
+  const { store = getStore(order), ...fields }: EntryFields = given
+  const entry = omitUndefined(fields) as HistoryEntry
   const before = 'previous' in entry ? { ...order, quote: undefined, ...entry.previous } : order
   const effects = decideEffects(before, order, entry)
-  return [...listEntries(before), effects ? { ...entry, effects } : entry]
+  const isInStore = store && effects?.units?.restocked?.some((units) => units > 0)
+  return [...listEntries(before), effects ? { ...entry, ...(isInStore && { store }), effects } : entry]
 }
 
 type Anonymous<Entry> = Entry extends unknown ? Omit<Entry, 'at' | 'by'> : never

@@ -16,6 +16,11 @@ const amount = z.int()
 const giftCards = z.array(cardShareSchema).optional()
 /** What the change has said about the stock. If it is absent, only unshipped units were restocked. */
 const restock = z.boolean().optional()
+/**
+ * The store that has got the returned units. Absent for the main stock. Until the entry is decided, null
+ * names the main stock, and none means the order's stock.
+ */
+const store = text().nullable().optional()
 /** The number of a shipment. An order counts its parcels and pickups from 1. */
 const shipment = z.int()
 /** The request of a pending refund that has this outcome. It is null if an old entry does not tell which. */
@@ -30,6 +35,7 @@ const crediting = {
   /** What the entry takes off the order. */
   credit: creditSchema.optional(),
   restock,
+  store,
   /** Set if the credited units come back from a shipment. Otherwise those that have yet to ship come first. */
   isReturn: flag,
   /** Set if the credited units come off the counter of a pickup. */
@@ -117,7 +123,7 @@ export const entrySchema = z.discriminatedUnion('kind', [
     claim: claimSchema,
   }),
   // Units that the entry `returnOf` has `awaited` have arrived, or never will.
-  define(['return-received', 'return-waived'], { returnOf: link, returned: unitsSchema, restock }),
+  define(['return-received', 'return-waived'], { returnOf: link, returned: unitsSchema, restock, store }),
   // `return-voided` voids an entry `exchanged`. `return-awaited` voids the arrival or waiver of a return.
   define(['credit-voided', 'return-voided', 'write-off-voided', 'return-awaited'], voiding),
 ])

@@ -3,6 +3,8 @@
 import { sumBy } from 'es-toolkit/math'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { addUnits, createCounts, type Counts } from './effects.ts'
+import type { EntryFields } from './entry.ts'
+import { listEvents } from './events.ts'
 import { getRevision, listEntries, type LedgerOrder } from './history.ts'
 import { findAbort, getLedger, isOpenStatus } from './ledger.ts'
 
@@ -19,6 +21,20 @@ const counted = new WeakMap<LedgerOrder, Counts>()
 /** Returns how many units of each line are in each place. Repeated calls are cheap. */
 export function countPlaces(order: LedgerOrder): Readonly<Record<keyof Counts, readonly number[]>> {
   return counted.getOrInsertComputed(order, () => addUpUnits(order))
+}
+
+/**
+ * Returns the units of each line in the place `restocked`, by the store that has got them. None is the main
+ * stock.
+ */
+export function listRestocks(order: LedgerOrder): { store?: string; units: readonly number[] }[] {
+  const inStores = listEntries(order).flatMap(({ store, effects }: EntryFields, index) =>
+    store && !listEvents(order)[index]!.isVoided ? { store, units: effects!.units!.restocked! } : [],
+  )
+  const rest = countPlaces(order).restocked.map(
+    (all, line) => all - sumBy(inStores, ({ units }) => units[line] ?? 0),
+  )
+  return [{ units: rest }, ...inStores]
 }
 
 /** Returns how many units of each line were returned or canceled. An aborted order has credited all its units. */

@@ -14,6 +14,7 @@ export type PublishedName = OldEntry['status']
 /** An entry as the API has it, but with amounts as plain numbers. */
 export type PublishedEntry = Omit<OldEntry, 'wasPending' | 'request'> & {
   settles?: Claim[]
+  store?: string
   returnRequest?: Claim & { action: string }
 }
 

@@ -36,6 +36,11 @@ function isSamePlan(plan: EntryFields, recorded: EntryFields): boolean {
   return fields.every((field) => JSON.stringify(plan[field]) === JSON.stringify(recorded[field]))
 }
 
+/** Returns whether a change names no other stock than the one in which an entry has put returned units. */
+function hasSameStock({ store }: Pick<EntryFields, 'store'>, entry: EntryFields): boolean {
+  return store === undefined || !entry.effects?.units?.restocked || store === (entry.store ?? null)
+}
+
 /** Returns whether a refund sends its money the same way as an entry: back, or to a new card. */
 function hasSameRoute({ isStoreCredit, keepsClosedShares }: OrderChange, entry: EntryFields): boolean {
   if (keepsClosedShares && entry.giftCards?.some(replacesClosedCard)) return false
@@ -63,6 +68,7 @@ export function isRetryOf(
   const entry: EntryFields = listEntries(order)[index]!
   // Units that were to be awaited are restocked instead if they never left the counter.
   if (change.restock !== entry.restock && !(change.awaitsReturn && entry.restock)) return false
+  if (!hasSameStock(change, entry)) return false
   if (change.to === 'refunded' && !hasSameRoute(change, entry)) return false
   if (!hasSameTracking(change, order, index, isErased)) return false
   if (change.to === 'voided') return change.entry === entry.voids
@@ -82,5 +88,9 @@ export function isRetryOf(
  */
 export function isRetryOfRequest(plan: Plan, order: OrderRecord, index: number, total = 0): boolean {
   const entry: EntryFields = listEntries(order)[index]!
-  return plan.restock === entry.restock && isSamePlan(plan, { ...entry, amount: total })
+  return (
+    plan.restock === entry.restock &&
+    hasSameStock(plan, entry) &&
+    isSamePlan(plan, { ...entry, amount: total })
+  )
 }

@@ -106,8 +106,8 @@ export function toEntry(
   plan: Plan,
   made: Pick<HistoryEntry, 'at' | 'by'> = { at: '', by: 'admin' },
 ): HistoryEntry {
-  const { to, reference, restock } = change
-  return { kind: to, ...made, reference, restock, ...plan } as HistoryEntry
+  const { to, reference, restock, store } = change
+  return { kind: to, ...made, reference, restock, store, ...plan } as HistoryEntry
 }
 
 /** Returns an order's lines and their prices. */

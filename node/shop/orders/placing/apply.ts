@@ -3,7 +3,6 @@
  * placed or refused.
  */
 
-import { sumByVariant } from '#crdt/lines.ts'
 import type { IntentLine, OrderIntent } from '#crdt/types.ts'
 import type { EntryPosition } from '#node/core/log/commands.ts'
 import { formatInstant, type ApplyOutcome } from '#node/core/log/outcome.ts'
@@ -20,6 +19,9 @@ import { getOrderAtRevision, withEntry } from '#node/shop/orders/ledger/state-ma
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { planFulfillment } from '#node/shop/orders/shipments/fulfillment.ts'
+import { toStockUnits } from '#node/shop/orders/stock/order-units.ts'
+import { getStore } from '#node/shop/quotes/shipping.ts'
+import { subtractUnits } from '#node/shop/stock/units.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
 import { checkAlreadySold, checkPrices, toReference, type Refusal } from './cart-checks.ts'
@@ -157,7 +159,7 @@ export function applyOrderPlace(
   const needsConfirmation = isOnDelivery && rest > 0 && unpaidItems.length > 0
   const created = withCustomerTexts(tables, {
     ...base,
-    ...planFulfillment(tables, listQuotedLines(tables, base.lines, amounts.quote), today),
+    ...planFulfillment(tables, listQuotedLines(tables, base.lines, amounts.quote), today, getStore(amounts)),
     number: tables.orders.nextNumber(),
     status: 'placed',
     ...(isFurther(conversion) && { conversion }),
@@ -184,8 +186,8 @@ export function applyOrderPlace(
   const paid = payment ? withEntry(order, payment) : order
   const result = insert(tables, paid, index, tags)
   if (isUnverified) tables.orders.appendEvent(order, 'held')
-  for (const { variant, quantity } of sumByVariant(order.lines))
-    tables.stock.add({ variant, units: -quantity }, { reason: 'order', order: order.id }, index)
+  for (const units of subtractUnits([], toStockUnits(getStore(order), order.lines)))
+    tables.stock.add(units, { reason: 'order', order: order.id }, index)
   tables.discounts.addUses(order.quote?.promotions, 1)
   if (discount !== undefined)
     tables.discounts.use(discount, order.id, discount.isOncePerCustomer ? toCustomer(tables, order) : null)

@@ -8,8 +8,10 @@ import { sumValue } from '#node/shop/carts/pricing.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { canSell, lowQuantityMax, type Shortage } from '#node/shop/stock/stock.ts'
-import type { LogIndex, OrderId } from '#util/ids.ts'
+import type { StoreId } from '#node/shop/stock/stores.ts'
+import type { LogIndex, OrderId, VariantId } from '#util/ids.ts'
 import { orderTotalMax } from '#util/money.ts'
+import { findIntentStore } from './intent-stock.ts'
 import { checkUnpaidUnits } from './unpaid-limits.ts'
 
 type VariantReference = Pick<IntentLine, 'variant' | 'sku'>
@@ -68,17 +70,22 @@ export function checkPrices(tables: OrderRows, intent: OrderIntent): Refusal | n
  *
  * A variant also counts if it has sold out at any time since the log index `availabilityIndex`, even if it is
  * back in stock. While it was sold out, a retry of this order may have been refused without a log entry. A
- * shopper who was told "sold out" must not get the order after all.
+ * shopper who was told "sold out" must not get the order after all. That never happens to a store's line.
+ * @param findStore Returns the store from which the order takes a variant. By default, all are in the main
+ * stock.
  */
 export function findShortages(
   tables: OrderRows,
   lines: readonly Pick<IntentLine, 'variant' | 'sku' | 'quantity'>[],
   availabilityIndex: LogIndex,
+  findStore: (variant: VariantId) => StoreId | undefined = () => undefined,
 ): Shortage[] {
   return sumByVariant(lines).flatMap((line) => {
     const { variant: id, quantity: requested } = line
-    const level = tables.stock.get(id)
-    if (canSell(level, requested) && !tables.availability.hasChangedSince(id, availabilityIndex)) return []
+    const store = findStore(id)
+    const level = tables.stock.get(id, store)
+    const isFenced = store === undefined && tables.availability.hasChangedSince(id, availabilityIndex)
+    if (canSell(level, requested) && !isFenced) return []
     const left = Math.max(0, level?.quantity ?? 0)
     const few = left <= lowQuantityMax ? left : null
     return [
@@ -108,6 +115,8 @@ export function checkCart(tables: OrderRows, intent: OrderIntent): Refusal | nul
   // ordering huge quantities, and seeing which of them are refused as out of stock.
   const unpaidLimit = checkUnpaidUnits(tables, intent)
   if (unpaidLimit !== null) return { reason: 'unpaid-limit', unpaidLimit }
-  const shortages = findShortages(tables, intent.lines, intent.terms.availabilityIndex)
+  const shortages = findShortages(tables, intent.lines, intent.terms.availabilityIndex, (variant) =>
+    findIntentStore(tables, intent, variant),
+  )
   return shortages.length === 0 ? null : { reason: 'out-of-stock', shortages }
 }

@@ -15,6 +15,7 @@ import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import type { CardShare } from '#node/shop/orders/parts.ts'
 import { findShownQuote, listLostGifts } from '#node/shop/quotes/best-quote.ts'
+import { findLacking } from '#node/shop/quotes/known-stock.ts'
 import { listPromotions } from '#node/shop/quotes/promotions.ts'
 import type { Quote } from '#node/shop/quotes/quote.ts'
 import { isGuest, type VariantId } from '#util/ids.ts'
@@ -70,10 +71,19 @@ export function price(tables: OrderRows, intent: OrderIntent, at: string, today:
   if (entered === null)
     return { reason: 'discount-invalid', discountRefusal: { reason: 'no-eligible-items' } }
   const promotions = listPromotions(tables, scope, at, currency)
-  const countStock = (variant: VariantId): number => tables.stock.get(variant)?.quantity ?? Infinity
+  const countStock = (variant: VariantId, store?: string): number =>
+    tables.stock.get(variant, store)?.quantity ?? Infinity
   const basket = { lines, promotions, countStock, readToday: () => today }
   const offer = getOffer(intent)
-  const choices = { destination: intent.contact, shippingMethod, discount: entered, offer, currency }
+  const listLacking = findLacking(tables, lines, tables.stock.createReader())
+  const choices = {
+    destination: intent.contact,
+    shippingMethod,
+    discount: entered,
+    offer,
+    currency,
+    listLacking,
+  }
   const isRated = isForCards || offer !== undefined || tables.pricing.isRated()
   const isPlain = !isRated && entered === undefined && promotions.length === 0
   const best = isPlain ? null : findShownQuote(tables, basket, choices, shown)

@@ -12,6 +12,7 @@ import { shortageSchema } from '#node/shop/stock/stock.ts'
 import { hasErrorCode, SoukError } from '#util/errors.ts'
 import type { LogIndex } from '#util/ids.ts'
 import { findShortages } from './cart-checks.ts'
+import { findIntentStore } from './intent-stock.ts'
 import { orderIntentSchema } from './intent.ts'
 
 const stockQuery = query('order-stock', {
@@ -33,16 +34,19 @@ export function handleSoldOutQuery({ log, shop }: OrderContext): void {
   }))
 }
 
+/** Returns the lines that an intent takes from the main stock. A store's shortage is refused in the log. */
+function listMainLines({ shop }: OrderContext, intent: OrderIntent): OrderIntent['lines'][number][] {
+  return intent.lines.filter(({ variant }) => findIntentStore(shop, intent, variant) === undefined)
+}
+
 /**
  * Returns whether this node expects the log to refuse the intent, because a variant is or recently was sold
  * out.
  */
-export function mayBeSoldOut(
-  { shop: { availability } }: OrderContext,
-  { lines, terms }: OrderIntent,
-): boolean {
-  const knownIndex = terms.availabilityIndex
-  return lines.some(
+export function mayBeSoldOut(context: OrderContext, intent: OrderIntent): boolean {
+  const { availability } = context.shop
+  const knownIndex = intent.terms.availabilityIndex
+  return listMainLines(context, intent).some(
     ({ variant }) => availability.isSoldOut(variant) || availability.hasChangedSince(variant, knownIndex),
   )
 }
@@ -54,13 +58,13 @@ export function mayBeSoldOut(
  * which `readAvailabilityIndex` reads the index to retry the request with
  */
 export async function checkSoldOut(
-  { log }: OrderContext,
+  context: OrderContext,
   intent: OrderIntent,
   timeoutMs: number,
 ): Promise<OrderRecord> {
-  const { order, shortages, availabilityIndex } = await log.query(
+  const { order, shortages, availabilityIndex } = await context.log.query(
     stockQuery,
-    { id: intent.id, lines: [...intent.lines] },
+    { id: intent.id, lines: listMainLines(context, intent) },
     { timeoutMs },
   )
   if (order !== null) return order

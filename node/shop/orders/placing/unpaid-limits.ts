@@ -10,21 +10,31 @@ import type { Discount } from '#node/shop/discounts/discount.ts'
 import type { UnpaidLimit } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { canSell } from '#node/shop/stock/stock.ts'
+import type { StoreId } from '#node/shop/stock/stores.ts'
+import { parseStockKey, toStockKey } from '#node/shop/stock/units.ts'
 import type { VariantId } from '#util/ids.ts'
+import { findIntentStore } from './intent-stock.ts'
 import type { UnpaidItem } from './unpaid-table.ts'
+
+/** Names a variant in a stock. In the main stock, that is its id, which never begins with a space. */
+function toItem(variant: VariantId, store: StoreId | undefined): string {
+  return store === undefined ? variant : ` ${toStockKey(variant, store)}`
+}
+
+function parseItem(item: string): { variant: VariantId; store?: StoreId | undefined } {
+  return item.startsWith(' ') ? parseStockKey(item.slice(1)) : { variant: item as VariantId }
+}
 
 /**
  * Returns the limited resources that an order takes: the units of variants that can sell out, and one use of
  * a discount code with limited uses.
  */
-export function listUnpaidItems(
-  tables: OrderRows,
-  { lines }: OrderIntent,
-  discount?: Discount,
-): UnpaidItem[] {
-  const units = sumByVariant(lines)
-    .filter(({ variant }) => !canSell(tables.stock.get(variant), Infinity))
-    .map(({ variant, quantity }) => ({ kind: 'variant', item: variant, count: quantity }) as const)
+export function listUnpaidItems(tables: OrderRows, intent: OrderIntent, discount?: Discount): UnpaidItem[] {
+  const units = sumByVariant(intent.lines).flatMap(({ variant, quantity }): UnpaidItem[] => {
+    const store = findIntentStore(tables, intent, variant)
+    if (canSell(tables.stock.get(variant, store), Infinity)) return []
+    return [{ kind: 'variant', item: toItem(variant, store), count: quantity }]
+  })
   if (discount === undefined || discount.usesMax === null) return units
   return [...units, { kind: 'discount', item: String(discount.id), count: 1 }]
 }
@@ -62,11 +72,11 @@ export function checkUnpaidShares(
   const wanted = new Map(items.filter((one) => one !== code).map(({ item, count }) => [item, count]))
   // A variant is scarce if, after this order, the client would hold more of it than remains in stock. For
   // example, ordering 3 of 5 units leaves 2, so that variant is scarce.
-  const isScarce = (variant: string): boolean =>
-    !canSell(
-      tables.stock.get(variant as VariantId),
-      tables.unpaid.getTotal(client, 'variant', variant) + 2 * (wanted.get(variant) ?? 0),
-    )
+  const isScarce = (item: string): boolean => {
+    const { variant, store } = parseItem(item)
+    const held = tables.unpaid.getTotal(client, 'variant', item)
+    return !canSell(tables.stock.get(variant, store), held + 2 * (wanted.get(item) ?? 0))
+  }
   // Apply the limit only if this order itself has a scarce variant. Other shoppers' purchases can make the
   // client's earlier variants scarce, and that must not block an order of plentiful ones.
   if (![...wanted.keys()].some(isScarce)) return null

@@ -1,7 +1,10 @@
 import { Table } from '#node/core/state/table.ts'
 import type { LogIndex, OrderId } from '#util/ids.ts'
 
-/** Units of a variant, or uses of a discount. `item` is the id of either. */
+/**
+ * Units of a variant, or uses of a discount. `item` is the id of either, with the store of a variant that has
+ * one.
+ */
 export type UnpaidItem = {
   readonly kind: 'variant' | 'discount'
   readonly item: string

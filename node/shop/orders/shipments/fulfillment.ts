@@ -9,6 +9,7 @@ import type { OrderRecord, OrderLine } from '#node/shop/orders/order.ts'
 import type { QuoteRows } from '#node/shop/quotes/pricing-table.ts'
 import type { StockRows } from '#node/shop/stock/stock-table.ts'
 import { countBackordered } from '#node/shop/stock/stock.ts'
+import type { StoreId } from '#node/shop/stock/stores.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import type { VariantId } from '#util/ids.ts'
 import { hasShipment, listShipments, type LineUnits } from './shipments.ts'
@@ -19,12 +20,16 @@ type OfferRows = QuoteRows & StockRows
 /**
  * Returns the lines with `backordered` set to the units that are not in stock now. If several lines have the
  * same variant, the earlier lines get the stock first. Call this before the order's units are taken from
- * stock.
+ * stock. An order from a `store` has no backorder.
  */
-export function withBackorders({ availability }: OfferRows, lines: readonly OrderLine[]): OrderLine[] {
+export function withBackorders(
+  { availability }: OfferRows,
+  lines: readonly OrderLine[],
+  store: StoreId | undefined,
+): OrderLine[] {
   const taken = new Map<OrderLine['variant'], number>()
   return lines.map(({ backordered: _before, ...line }) => {
-    if (!isPhysical(line)) return line
+    if (!isPhysical(line) || store !== undefined) return line
     const { variant, quantity } = line
     const units = (taken.get(variant) ?? 0) + quantity
     taken.set(variant, units)
@@ -57,6 +62,7 @@ export function planFulfillment(
   tables: OfferRows,
   plain: readonly OrderLine[],
   today = '9999',
+  store?: StoreId,
 ): Pick<OrderRecord, 'lines' | 'requiresShipping'> {
   const marked = plain.map((line): OrderLine =>
     tables.pricing.requiresShipping(line.variant) ? line : { ...line, requiresShipping: false },
@@ -64,6 +70,7 @@ export function planFulfillment(
   const lines = withBackorders(
     tables,
     marked.map((line) => withCatalogFacts(tables, line, today)),
+    store,
   )
   return lines.some(isPhysical) ? { lines } : { lines, requiresShipping: false }
 }

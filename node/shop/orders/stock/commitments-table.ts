@@ -3,13 +3,9 @@ import type { Database } from '#node/core/module.ts'
 import { Table } from '#node/core/state/table.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { parseOrder } from '#node/shop/orders/stored-order.ts'
-import {
-  subtractUnits,
-  sumUnits,
-  type CommittedTable,
-  type StockUnits,
-} from '#node/shop/stock/committed-table.ts'
+import type { CommittedTable } from '#node/shop/stock/committed-table.ts'
 import { stocksLevel } from '#node/shop/stock/stores.ts'
+import { subtractUnits, sumUnits, type StockUnits } from '#node/shop/stock/units.ts'
 import type { LogIndex } from '#util/ids.ts'
 import { newestOpenSql } from './open-orders.ts'
 import { listCommitted } from './order-units.ts'
@@ -18,8 +14,9 @@ import { listCommitted } from './order-units.ts'
 const batchLengthMax = 500
 
 /**
- * Keeps the stock's committed units equal to what the open orders have yet to ship. The key `stock_committed_from` of
- * `meta` is the log index from which orders are filled, which means that the table includes them.
+ * Keeps the stock's committed units equal to what the open orders have yet to ship. The key
+ * `stock_committed_from` of `meta` is the log index from which orders are filled, which means that the table
+ * includes them.
  */
 export class CommitmentTable extends Table {
   readonly #committed: CommittedTable
@@ -44,8 +41,8 @@ export class CommitmentTable extends Table {
   }
 
   /**
-   * Follows a new or changed order, if it is filled. That does not depend on the feature level, because a restore
-   * changes orders before its cluster has a level.
+   * Follows a new or changed order, if it is filled. That does not depend on the feature level, because a
+   * restore changes orders before its cluster has a level.
    */
   put(order: OrderRecord, before: OrderRecord | undefined, index: LogIndex): void {
     if (index < this.#filledFrom()) return

@@ -1,6 +1,6 @@
 import type { Report } from '#node/core/state/reports/report.ts'
 import { parseOrder } from '#node/shop/orders/stored-order.ts'
-import { sumUnits } from '#node/shop/stock/committed-table.ts'
+import { sumUnits } from '#node/shop/stock/units.ts'
 import { newestOpenSql } from './open-orders.ts'
 import { listCommitted } from './order-units.ts'
 import { shortOrdersMax, type ShortOrder, type ShortOrdersQuery } from './short-orders.ts'

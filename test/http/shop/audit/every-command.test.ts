@@ -12,7 +12,7 @@ import { configure, putCode, setStock, shippingRate } from '#test/fixtures/check
 import { zloty } from '#test/fixtures/currencies.ts'
 import { readAuditPage } from '#test/fixtures/reports.ts'
 import { asAdmin, fetchFrom, type TestNode } from '#test/fixtures/shop.ts'
-import { memberJoin, orderId, user } from '#test/fixtures/stores.ts'
+import { memberJoin, orderId, sku, user } from '#test/fixtures/stores.ts'
 import { AdminClient } from '#test/http/admin-client.ts'
 import { contact, mailingShop, order } from '#test/http/shop/mail/mailbox.ts'
 
@@ -56,6 +56,8 @@ test('every kind of audited command adds a readable entry to the audit log that 
   }
 
   // A step without a function sends its body.
+  const findLamp = () => node.catalog.variantsBySku(sku('LAMP'), 1)[0]!.id
+  const today = node.orders.today()
   const steps: Record<string, object | (() => Promise<unknown>)> = {
     'audit.record': { action: 'export.downloaded', subject: 'orders' },
     'records.write': () => node.content.putPage({ name: 'about', title: 'About', text: '' }, {}),
@@ -87,6 +89,11 @@ test('every kind of audited command adds a readable entry to the audit log that 
     },
     'stock.import': () => importFile('Handle,Variant SKU,Variant Inventory Qty\nlamp,LAMP,7\n'),
     'stock.update': () => setStock(node, 'LAMP', 3),
+    'stock.set-stores': { stores: [{ id: 'hamburg', name: 'Hamburg' }], revision: 0 },
+    'stock.count': () =>
+      submit('stock.count', { rows: [{ variant: findLamp(), onHand: 9, expectedOnHand: '*' }], today }),
+    'stock.receive': () =>
+      submit('stock.receive', { reference: 'LS-7', rows: [{ variant: findLamp(), quantity: 1 }], today }),
     'order.create': { id: orderId(1), draft, hash: 'a', by },
     'order.edit': { draft: { ...draft, edit: { order: id } }, hash: 'b', by },
     'order.request-payment': { order: id },

@@ -29,7 +29,7 @@ function recordStatements(nodes: readonly OpenedStores[]): () => string[] {
   return () => spies.flatMap(({ mock }) => mock.calls.map(([sql]) => sql))
 }
 
-test('placing an order takes sixteen SQL statements at the primary', () => {
+test('placing an order takes seventeen SQL statements at the primary', () => {
   const stores = memoryStores()
   const { shop } = stores
   const stateMachine = new TestStateMachine(shop).begin()
@@ -44,8 +44,9 @@ test('placing an order takes sixteen SQL statements at the primary', () => {
       runCommand(application.commands, shop, command, stateMachine.index + number)
     }
   })
-  // Three are for its event, two for its counters, and one for its balance. The batch reads three counters.
-  expect(statements()).toHaveLength(10 * 16 + 3)
+  // Three are for its event, two for its counters, one for its balance, and one for its committed units. The
+  // batch reads four counters.
+  expect(statements()).toHaveLength(10 * 17 + 4)
   expect(shop.orders.newestNumber()).toBe('S-000011')
 })
 
@@ -69,7 +70,7 @@ test('storing a batch of orders writes their counters once', () => {
   )
 })
 
-test('stock, shipping, tax and a discount code add six SQL statements to placing an order', () => {
+test('stock, shipping, tax and a discount code add eight SQL statements to placing an order', () => {
   const stores = memoryStores()
   const { shop } = stores
   const stateMachine = new TestStateMachine(shop).begin()
@@ -114,8 +115,8 @@ test('stock, shipping, tax and a discount code add six SQL statements to placing
     }
   })
   // The one order that leaves five units or fewer also marks the stock as low, with four statements.
-  // Five more fill the caches that the previous batch has reset.
-  expect(statements()).toHaveLength(10 * (16 + 6) + 4 + 5)
+  // Six more fill the caches that the previous batch has reset. Two of the eight are for the history of stock.
+  expect(statements()).toHaveLength(10 * (17 + 8) + 4 + 6)
   expect(shop.stock.get(variant)?.quantity).toBe(1)
   expect(shop.discounts.get('FLASH')?.uses).toBe(11)
 })

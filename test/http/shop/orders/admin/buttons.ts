@@ -48,6 +48,7 @@ async function press(admin: AdminClient, id: OrderId, habit: RegExp[], reference
   const { status } = await admin.post(form.action, {
     ...form.fields,
     ...('reference' in form.fields && { reference }),
+    ...(form.label.startsWith('Mark as arrived') && { [`store-${String(form.fields['entry'])}`]: '_main' }),
     ignoreHolds: 'true',
   })
   return `${form.label} ${status}`

@@ -1,6 +1,8 @@
 /** Waits for the healed cluster to converge, and records the final state of each node. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
+import { sum } from 'es-toolkit/math'
+import { store } from '#test/sim/clients/checkout-settings.ts'
 import { until, type ChaosCluster } from './harness/cluster.ts'
 import type { Host } from './harness/host.ts'
 import { TimeoutError } from './harness/timeout.ts'
@@ -194,11 +196,32 @@ export async function recordStock(cluster: ChaosCluster, manager: StoreManager):
   await noteStuck(cluster, async () => {
     await manager.resolveRestocks()
     const orders = await readPlacedOrders(cluster)
-    const levels = await allPages<{ sku: string; quantity: number }>(cluster, host, '/api/admin/stock?')
+    const readLevels = (query: string) =>
+      allPages<{ sku: string; quantity: number; committed: number }>(
+        cluster,
+        host,
+        `/api/admin/stock?${query}`,
+      )
+    const levels = [...(await readLevels('')), ...(await readLevels(`store=${store.id}&`))]
+    const openOrders = orders.filter(({ status }) => status === 'placed' || status === 'paid')
     for (const [sku, supplied] of manager.supplied) {
-      const left = levels.find((level) => level.sku === sku)?.quantity ?? -1
-      const sold = countSold(orders, sku)
-      recorder.add({ type: 'final', of: 'stock', sku, supplied, sold, left, atMs: recorder.nowMs() })
+      const own = levels.filter((level) => level.sku === sku)
+      const quantities = own.map(({ quantity }) => quantity)
+      const shelves = {
+        left: sum(quantities),
+        lowest: Math.min(...quantities),
+        committed: sum(own.map((one) => one.committed)),
+      }
+      const ordered = { sold: countSold(orders, sku), open: countSold(openOrders, sku) }
+      recorder.add({
+        type: 'final',
+        of: 'stock',
+        sku,
+        supplied,
+        ...shelves,
+        ...ordered,
+        atMs: recorder.nowMs(),
+      })
     }
   })
 }

@@ -298,6 +298,11 @@ type FinalLine =
       readonly supplied: number
       readonly sold: number
       readonly left: number
+      /** The units that the shop calls committed, and those that the open orders have. */
+      readonly committed: number
+      readonly open: number
+      /** The lowest quantity in any stock. The other numbers are those of all stocks together. */
+      readonly lowest: number
       readonly atMs: number
     }
   | { readonly type: 'final'; readonly of: 'payments'; readonly record: PaymentRecord; readonly atMs: number }

@@ -303,7 +303,17 @@ export class PerfectShop {
       this.lines.push({ ...final, of: 'orders', node, orders: stored })
       this.lines.push({ ...final, of: 'products', node, products: [...this.#products.values()] })
     }
-    this.lines.push({ ...final, of: 'stock', sku: 'A', supplied: 6, sold: 5, left: 1 })
+    this.lines.push({
+      ...final,
+      of: 'stock',
+      sku: 'A',
+      supplied: 6,
+      sold: 5,
+      left: 1,
+      lowest: 0,
+      committed: 2,
+      open: 2,
+    })
     const received = stored.map(({ id, status }, index) => ({ id: index + 1, order: id, status }))
     for (const consumer of ['reader', 'webhook'] as const)
       this.lines.push({ ...final, of: 'program', program: consumer, received })

@@ -192,6 +192,18 @@ export const orderCorruptions: CorruptionCase[] = [
     corrupt: replaceOne(isFinal<FinalStock>('stock'), (line) => ({ ...line, left: 0 })),
   },
   {
+    what: 'a shipped unit is still committed',
+    guarantee: 'P17',
+    words: /3 committed, but 2 in open orders/,
+    corrupt: replaceOne(isFinal<FinalStock>('stock'), (line) => ({ ...line, committed: 3 })),
+  },
+  {
+    what: 'a store has sold a unit of the main stock',
+    guarantee: 'P17',
+    words: /oversold in one stock/,
+    corrupt: replaceOne(isFinal<FinalStock>('stock'), (line) => ({ ...line, lowest: -1 })),
+  },
+  {
     what: 'a variant is oversold',
     guarantee: 'P17',
     words: /oversold/,

@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { until } from '#test/chaos/harness/cluster.ts'
 import type { Host } from '#test/chaos/harness/host.ts'
 import type { RecordedRequest, CartSeen, Kind, OrderSeen } from '#test/chaos/history.ts'
-import { countries } from '#test/sim/clients/checkout-settings.ts'
+import { countries, methods } from '#test/sim/clients/checkout-settings.ts'
 import type { SeededRandom } from '#test/sim/machines/random.ts'
 import type { ChaosCatalog } from './catalog.ts'
 import type { Client, OperationSpec, OperationResult } from './client.ts'
@@ -253,7 +253,7 @@ export class ChaosShopper {
     if (seen === null || (seen.items.length === 0 && random.chance(0.9))) return
     const choices = {
       contact: { email: this.#address, ...(random.chance(0.7) ? { country: random.pick(countries) } : {}) },
-      ...(random.chance(0.3) ? { shippingMethod: random.pick(['Standard', 'Express']) } : {}),
+      ...(random.chance(0.3) ? { shippingMethod: random.pick(methods) } : {}),
     }
     const { hash, total } = await this.#quote(seen, choices)
     const ordered: Ordered = {

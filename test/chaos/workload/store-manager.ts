@@ -1,11 +1,14 @@
-/** An admin client that changes shipping and tax, and keeps some variants scarce. */
+/**
+ * An admin client that changes shipping and tax, and keeps some variants scarce in the main stock and in a
+ * store.
+ */
 
 import type { ChaosCluster } from '#test/chaos/harness/cluster.ts'
 import type { Outcome } from '#test/chaos/history.ts'
-import { drawCheckoutSettings } from '#test/sim/clients/checkout-settings.ts'
+import { drawCheckoutSettings, store } from '#test/sim/clients/checkout-settings.ts'
 import type { SeededRandom } from '#test/sim/machines/random.ts'
 import type { Client } from './client.ts'
-import type { Request } from './http.ts'
+import { sendRequest, type Request } from './http.ts'
 import { toMoney } from './responses.ts'
 
 const thinkMinMs = 500
@@ -20,6 +23,7 @@ export type StaffOptions = {
   readonly patience: number
   readonly isOver: () => boolean
 }
+type Where = { readonly store?: string }
 type Change = { readonly path: string; readonly request: Request }
 
 export class StoreManager {
@@ -28,6 +32,8 @@ export class StoreManager {
   readonly #options: StaffOptions
   /** The restocks whose outcome is unknown. */
   readonly #unknown: Change[] = []
+  /** All counts. Each says that there are `units` more on hand than its author saw. */
+  readonly #counts: (Change & { readonly sku: string; readonly units: number })[] = []
   #restocks = 0
 
   constructor(options: StaffOptions) {
@@ -43,15 +49,26 @@ export class StoreManager {
       const json = { quantity, expectedQuantity: '*' }
       return { path: `/api/admin/stock/${sku}`, request: { method: 'PATCH', key: `track-${sku}`, json } }
     })
-    for (const { path, request } of [...levels, this.#drawSettings()]) await cluster.administer(path, request)
+    const stores = {
+      path: '/api/admin/stores',
+      request: { method: 'PUT', json: { stores: [store], revision: 0 } },
+    }
+    const rows = skus.map((sku) => ({ sku, quantity: 1 }))
+    const json = { reference: 'opening', from: null, to: store.id, rows }
+    const move = { path: '/api/admin/stock-moves', request: { method: 'POST', json } }
+    for (const { path, request } of [...levels, stores, move, this.#drawSettings()])
+      await cluster.administer(path, request)
   }
 
   async work(): Promise<void> {
     const { random, isOver } = this.#options
     while (!isOver()) {
       await this.#options.client.pace.pause(random.between(thinkMinMs, thinkMaxMs))
-      if (random.chance(0.3)) await this.#send(this.#drawSettings())
-      else await this.#restock(random.pick([...this.supplied.keys()]), 1 + random.below(4))
+      const [draw, sku, units] = [random.next(), random.pick([...this.supplied.keys()]), 1 + random.below(4)]
+      const where = random.chance(0.3) ? { store: store.id } : {}
+      if (draw < 0.25) await this.#send(this.#drawSettings())
+      else if (draw < 0.55) await this.#count(sku, units, where)
+      else await this.#restock(sku, units, where)
     }
   }
 
@@ -59,13 +76,20 @@ export class StoreManager {
   async resolveRestocks(): Promise<void> {
     for (const { path, request } of this.#unknown.splice(0))
       await this.#options.cluster.administer(path, request)
+    // A repeated count gets the result of its first attempt.
+    for (const { path, request, sku, units } of this.#counts.splice(0)) {
+      const { json } = await this.#options.cluster.administer(path, request)
+      const [row] = (json as { items: { outcome: string }[] }).items
+      if (row!.outcome === 'changed') this.supplied.set(sku, this.supplied.get(sku)! + units)
+    }
   }
 
   #drawSettings(): Change {
-    const settings = drawCheckoutSettings(this.#options.random)
-    const shippingRates = settings.shippingRates.map(({ name, countries, price, freeFrom }) => {
+    const settings = drawCheckoutSettings(this.#options.random, true)
+    const shippingRates = settings.shippingRates.map(({ name, countries, price, freeFrom, pickup }) => {
       return {
         name,
+        pickup,
         countries,
         price: toMoney(price),
         freeFrom: freeFrom === null ? null : toMoney(freeFrom),
@@ -75,10 +99,31 @@ export class StoreManager {
     return { path: '/api/admin/checkout-settings', request: { method: 'PUT', json } }
   }
 
-  async #restock(sku: string, delta: number): Promise<void> {
+  /** Counts a shelf while orders are placed and shipped. */
+  async #count(sku: string, units: number, where: Where): Promise<void> {
+    const { cluster, client, random } = this.#options
+    if (cluster.live.length === 0) return
+    const url = `${random.pick(cluster.live).url}/api/admin/stock/${sku}?${new URLSearchParams(where).toString()}`
+    const { status, json } = await sendRequest(url, { method: 'GET', token: cluster.adminToken, timeoutMs })
+    if (status !== 200) return
+    const { onHand } = json as { onHand: number }
+    await client.pace.pause(random.between(0, thinkMinMs))
+    const rows = [{ sku, onHand: onHand + units, expectedOnHand: onHand }]
+    const request = { method: 'POST', key: `count-${this.#counts.length}`, json: { ...where, rows } }
+    const count = { path: '/api/admin/stock-counts', request, sku, units }
+    this.#counts.push(count)
+    await this.#send(count)
+  }
+
+  /** Adds units, in turn as a till does and as a delivery. */
+  async #restock(sku: string, delta: number, where: Where): Promise<void> {
     this.#restocks += 1
-    const request = { method: 'PATCH', key: `restock-${this.#restocks}`, json: { delta } }
-    const change = { path: `/api/admin/stock/${sku}`, request }
+    const key = `restock-${this.#restocks}`
+    const delivery = { ...where, reference: key, rows: [{ sku, quantity: delta }] }
+    const change =
+      this.#restocks % 2 === 0
+        ? { path: `/api/admin/stock/${sku}`, request: { method: 'PATCH', key, json: { ...where, delta } } }
+        : { path: '/api/admin/stock-deliveries', request: { method: 'POST', json: delivery } }
     const outcome = await this.#send(change)
     if (outcome !== 'fail') this.supplied.set(sku, this.supplied.get(sku)! + delta)
     if (outcome === 'unknown') this.#unknown.push(change)

@@ -2,10 +2,12 @@
  * Reads the books of a simulated shop from its voters' tables, and checks them (P7, P17 to P20, P23, P25).
  */
 
+import { sumBy } from 'es-toolkit/math'
 import type { Invoice } from '#node/shop/invoices/invoice.ts'
 import { publishHistory } from '#node/shop/orders/ledger/published.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { Quote } from '#node/shop/quotes/quote.ts'
+import { store } from '#test/sim/clients/checkout-settings.ts'
 import { hoarderClient } from '#test/sim/clients/hoarder.ts'
 import { wasPlaced } from '#test/sim/clients/order-book.ts'
 import type { SimShopper } from '#test/sim/clients/shopper.ts'
@@ -64,7 +66,10 @@ function readBooks(incarnation: SimIncarnation, { supplied, codes }: StoreManage
   return {
     orders: [...allOrders(incarnation).values()].filter(wasPlaced).map(toBookedOrder),
     stock: [...supplied].map(([variant, units]) => {
-      return { variant, quantity: shop.stock.get(variant)?.quantity ?? Number.NaN, supplied: units }
+      const all = [undefined, store.id].flatMap((id) => shop.stock.list([variant], id))
+      const quantity = sumBy(all, ({ level }) => level?.quantity ?? Number.NaN)
+      const committed = all[0]!.committed === undefined ? undefined : sumBy(all, (one) => one.committed!)
+      return { variant, quantity, committed, supplied: units }
     }),
     codes: codes.map(({ code, usesMax }) => ({ code, usesMax, uses: shop.discounts.get(code)?.uses ?? 0 })),
     documents: allDocuments(incarnation),
@@ -138,6 +143,7 @@ export function checkUnpaidUnits(cluster: Cluster, manager: StoreManager, hoarde
 export function findExcess({ stores }: SimIncarnation): string | null {
   const sql = `SELECT 'P17: ' || variant || ' is oversold' AS text FROM stock
     WHERE quantity < 0 AND NOT allows_oversell
+    UNION ALL SELECT 'P17: ' || variant || ' is oversold in ' || store FROM store_stock WHERE quantity < 0
     UNION ALL SELECT 'P18: the code ' || code || ' is used too often' FROM discounts
     WHERE uses > json ->> 'usesMax'`
   return stores.connections.shop.one<{ text: string }>(sql)?.text ?? null

@@ -82,6 +82,7 @@ test.each<[string, Partial<Books>]>([
   ['has 610 as 19% of 3200', withExcessTax(2, 0)],
   ['corrects the rounding of its tax by 6', withExcessTax(6, 6)],
   ['costs 3808, its parts 3809', { orders: orders.with(0, { ...orders[0]!, shipping: 501 }) }],
+  ['A has 9 committed', { stock: [{ variant: 'A', quantity: 1, supplied: 6, committed: 9 }] }],
   ['A is oversold', { stock: [{ variant: 'A', quantity: -1, supplied: 4 }] }],
   ['is for 1, and 2 orders hold it', { codes: [{ code: 'TEN', uses: 2, usesMax: 1 }] }],
   [

@@ -74,11 +74,16 @@ export type BookedDocument = {
 /** The state of a shop at rest. */
 export type Books = {
   readonly orders: readonly BookedOrder[]
-  /** `supplied` is the sum of the units that the merchant put in. */
+  /**
+   * `supplied` is the sum of the units that the merchant put in. All numbers are those of all stocks
+   * together.
+   */
   readonly stock: readonly {
     readonly variant: string
     readonly quantity: number
     readonly supplied: number
+    /** Absent if the shop can't tell. */
+    readonly committed?: number | undefined
     readonly allowsOversell?: boolean
   }[]
   readonly codes: readonly { readonly code: string; readonly uses: number; readonly usesMax: number }[]
@@ -214,12 +219,16 @@ export function countUnpaidUnits({ orders, stock }: Books): number {
 }
 
 function* checkStock({ stock }: Books, balances: readonly Balance[]): Generator<string> {
-  for (const { variant, quantity, supplied, allowsOversell = false } of stock) {
+  for (const { variant, quantity, supplied, committed, allowsOversell = false } of stock) {
     const sold = countTaken(balances, variant)
     if (!allowsOversell && (quantity < 0 || sold > supplied))
       yield `${variant} is oversold: ${sold} of ${supplied} are sold`
     if (quantity + sold !== supplied)
       yield `${variant} has ${quantity} in stock and ${sold} sold, but ${supplied} were supplied`
+    const open = balances.filter(({ order }) => order.status === 'placed' || order.status === 'paid')
+    const waiting = sum(open.map(({ units }) => units.countWaiting(variant)))
+    if ((committed ?? waiting) !== waiting)
+      yield `${variant} has ${committed} committed, but ${waiting} to ship`
   }
 }
 

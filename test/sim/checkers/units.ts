@@ -83,6 +83,14 @@ export class Units {
     return lines.reduce((sum, { quantity }) => sum + quantity, 0)
   }
 
+  /** Counts a variant's units that have yet to ship. */
+  countWaiting(variant: string): number {
+    return this.#lines.reduce(
+      (sum, one, line) => sum + (one.variant === variant ? this.#waiting[line]! : 0),
+      0,
+    )
+  }
+
   /** Units without a parcel are the customer's while the order is shipped. */
   #setClosed(isClosed: boolean): void {
     const [from, to] = isClosed ? [this.#waiting, this.#sent] : [this.#sent, this.#waiting]

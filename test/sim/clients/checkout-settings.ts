@@ -23,6 +23,11 @@ function drawShippingRate(random: SeededRandom, name: string, served: string[]):
   }
 }
 
+/** The one store of a shop. */
+export const store = { id: 'hamburg', name: 'Hamburg' }
+/** The methods that a shopper may name. `Store` takes its goods from the store. */
+export const methods = ['Standard', 'Express', 'Store']
+
 function drawTaxRate(random: SeededRandom, country: string): TaxRate {
   const rate = random.pick(['19', '20', '7.7', '8.875'])
   const shipping = random.pick(['taxed', 'untaxed', 'goods'] as const)
@@ -30,7 +35,8 @@ function drawTaxRate(random: SeededRandom, country: string): TaxRate {
 }
 
 /** Returns settings under which nearly every total differs from that under the previous ones. */
-export function drawCheckoutSettings(random: SeededRandom): CheckoutSettings {
+export function drawCheckoutSettings(random: SeededRandom, hasStore = false): CheckoutSettings {
+  const pickup = { instructions: 'Ring.', store: store.id }
   return {
     ...initialCheckoutSettings,
     country: 'DE',
@@ -41,6 +47,7 @@ export function drawCheckoutSettings(random: SeededRandom): CheckoutSettings {
     shippingRates: [
       drawShippingRate(random, 'Standard', random.chance(0.5) ? countries : countries.slice(0, -1)),
       drawShippingRate(random, 'Express', countries.slice(0, 2)),
+      ...(hasStore ? [{ ...drawShippingRate(random, 'Store', countries), pickup }] : []),
     ],
     taxRates: [
       ...countries.map((country) => drawTaxRate(random, country)),

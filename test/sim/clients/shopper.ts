@@ -9,7 +9,7 @@ import type { SeededRandom } from '#test/sim/machines/random.ts'
 import { isSoukError } from '#util/errors.ts'
 import type { CommandId, NodeName, UserId } from '#util/ids.ts'
 import { CartModel, nameLine, type Stamp, type CartRead } from './cart-model.ts'
-import { countries } from './checkout-settings.ts'
+import { countries, methods } from './checkout-settings.ts'
 import type { Client, Operation } from './client.ts'
 import type { Merchant } from './merchant.ts'
 import { OrderBook, type PlacedOrder } from './order-book.ts'
@@ -304,7 +304,7 @@ export class SimShopper {
     if (!manager.isOpen) return {}
     return {
       ...(random.chance(0.7) ? { contact: { country: random.pick(countries) } } : {}),
-      ...(random.chance(0.3) ? { shippingMethod: random.pick(['Standard', 'Express']) } : {}),
+      ...(random.chance(0.3) ? { shippingMethod: random.pick(methods) } : {}),
       ...(random.chance(0.5) ? { discountCode: random.pick(manager.codes.slice(-2)).code } : {}),
       ...this.#drawCurrency(),
     }

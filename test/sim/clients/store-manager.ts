@@ -1,32 +1,42 @@
 import type { NodeApi } from '#node/api.ts'
 import { collectionSchema } from '#node/shop/collections/collection.ts'
 import type { DiscountFields } from '#node/shop/discounts/discount.ts'
-import type { StockChange } from '#node/shop/stock/stock.ts'
+import { countOnHand, type StockChange } from '#node/shop/stock/stock.ts'
 import { zloty } from '#test/fixtures/currencies.ts'
 import type { Cluster } from '#test/sim/machines/cluster.ts'
 import type { SeededRandom } from '#test/sim/machines/random.ts'
 import type { SoukError } from '#util/errors.ts'
 import type { CommandId, VariantId } from '#util/ids.ts'
-import { drawCheckoutSettings, drawDiscountValue } from './checkout-settings.ts'
+import { drawCheckoutSettings, drawDiscountValue, store } from './checkout-settings.ts'
 import type { Client } from './client.ts'
 import { toHandle } from './merchant.ts'
 
-type Restock = { readonly id: CommandId; readonly change: StockChange; readonly units: number }
+/**
+ * An idempotent change of a variant's stocks. `send` returns the units that it has added to all of them
+ * together.
+ */
+type Restock = {
+  readonly what: string
+  readonly variant: VariantId
+  readonly send: (api: NodeApi) => Promise<number>
+}
 
 /** The limit on the units in one client's unpaid orders. */
 export const unpaidUnitsMax = 3
 const trackedCount = 3
+/** No variant is a pre-order, so the day of a count or a delivery doesn't matter. */
+const today = '2026-01-01'
 /** Attempts at a request that must succeed, 200 ms apart. */
 const attemptsMax = 20
 
 /** Only a refusal by the log shows that no earlier attempt was applied. */
 function isLogRefusal({ code }: SoukError): boolean {
-  return code === 'precondition-failed' || code === 'not-found'
+  return code === 'precondition-failed' || code === 'not-found' || code === 'conflict'
 }
 
 /**
- * Sets shipping, tax and the rate of a further currency, keeps some variants scarce, and creates limited codes. A shop without it stays
- * plain.
+ * Sets shipping, tax and the rate of a further currency, keeps some variants scarce in two stocks, and
+ * creates limited codes. A shop without it stays plain.
  */
 export class StoreManager {
   /** The units that were put into the stock of each tracked variant. */
@@ -43,6 +53,7 @@ export class StoreManager {
   /** The restocks whose outcome is unknown. */
   readonly #unknown: Restock[] = []
   #restocks = 0
+  #hasStore = false
 
   constructor(cluster: Cluster, client: Client, random: SeededRandom) {
     this.#cluster = cluster
@@ -59,6 +70,10 @@ export class StoreManager {
     if (!(await this.#insist(() => this.#renameCollection()))) return false
     for (const variant of variants.slice(0, trackedCount))
       if (!(await this.track(variant, 1 + this.#random.below(6)))) return false
+    // A cluster that is being upgraded refuses the store.
+    this.#hasStore = await this.#call('stores', (api) => api.stock.setStores([store], 0))
+    for (const variant of this.#hasStore ? this.supplied.keys() : [])
+      await this.#receive(variant, 1, store.id)
     return (
       (await this.#insist(() => this.configure())) &&
       (await this.#insist(() => this.#setRates())) &&
@@ -78,7 +93,10 @@ export class StoreManager {
       else if (draw < 0.3) await this.#renameCollection()
       else if (draw < 0.4) await this.#promote()
       else if (draw < 0.55) await this.createCode(1 + this.#random.below(3))
-      else if (draw < 0.8) await this.restock(variant, 1 + this.#random.below(3))
+      else if (draw < 0.65) await this.restock(variant, 1 + this.#random.below(3))
+      else if (draw < 0.72) await this.#receive(variant, 1 + this.#random.below(3), this.#drawStore())
+      else if (draw < 0.78) await this.#move(variant)
+      else if (draw < 0.9) await this.#count(variant, this.#random.below(3))
       else await this.#compareAndSet(variant, 1 + this.#random.below(3))
     }
   }
@@ -105,7 +123,7 @@ export class StoreManager {
   /** Sets other rates and another seller. Returns true if the change was acknowledged. */
   async configure(): Promise<boolean> {
     this.isOpen = true
-    const settings = { ...drawCheckoutSettings(this.#random), unpaidUnitsMax }
+    const settings = { ...drawCheckoutSettings(this.#random, this.#hasStore), unpaidUnitsMax }
     return await this.#call('checkout settings', ({ quotes }) =>
       quotes.configure(settings, quotes.settings().revision),
     )
@@ -137,7 +155,7 @@ export class StoreManager {
 
   /** Adds units to a tracked variant. */
   async restock(variant: VariantId, units: number): Promise<void> {
-    await this.#send({ id: this.#nextId(), change: { variant, delta: units }, units })
+    await this.#update({ variant, delta: units }, units)
   }
 
   /**
@@ -181,15 +199,58 @@ export class StoreManager {
     if (expectedQuantity === undefined) return
     await this.#cluster.sleep(this.#random.between(0, 1_000))
     const change = { variant, quantity: expectedQuantity + units, expectedQuantity }
-    await this.#send({ id: this.#nextId(), change, units })
+    await this.#update(change, units)
+  }
+
+  async #update(change: StockChange, units: number): Promise<void> {
+    const id = this.#nextId()
+    const send = (api: NodeApi) => api.stock.update([change], id).then(() => units)
+    await this.#send({ what: `${id} adds ${units}`, variant: change.variant, send })
+  }
+
+  #drawStore(): string | undefined {
+    return this.#hasStore && this.#random.chance(0.5) ? store.id : undefined
+  }
+
+  /** Counts a shelf while orders are placed and shipped, and finds `units` more than the shop has on hand. */
+  async #count(variant: VariantId, units: number): Promise<void> {
+    const [id, where] = [this.#nextId(), { store: this.#drawStore() }]
+    const { outcome } = await this.#client.callAnyNode((api) => api.stock.getLevels([variant], where))
+    const expectedOnHand = outcome.kind === 'done' ? countOnHand(outcome.value[0]!) : null
+    if (expectedOnHand === null) return
+    await this.#cluster.sleep(this.#random.between(0, 1_000))
+    const count = { ...where, rows: [{ variant, onHand: expectedOnHand + units, expectedOnHand }], today }
+    const send = async (api: NodeApi): Promise<number> => {
+      const [row] = await api.stock.count(count, () => id)
+      return row!.outcome === 'changed' ? units : 0
+    }
+    await this.#send({ what: `${id} counts ${units} more`, variant, send })
+  }
+
+  async #receive(variant: VariantId, quantity: number, to: string | undefined): Promise<void> {
+    const delivery = { reference: this.#nextId(), store: to, rows: [{ variant, quantity }], today }
+    const send = (api: NodeApi) => api.stock.receive(delivery).then(() => quantity)
+    await this.#send({ what: `${delivery.reference} delivers ${quantity}`, variant, send })
+  }
+
+  async #move(variant: VariantId): Promise<void> {
+    if (!this.#hasStore) return
+    const to = this.#drawStore()
+    const source = { store: to ? undefined : store.id }
+    const move = { reference: this.#nextId(), store: to, source, rows: [{ variant, quantity: 1 }], today }
+    await this.#send({
+      what: `${move.reference} moves 1`,
+      variant,
+      send: (api) => api.stock.receive(move).then(() => 0),
+    })
   }
 
   async #send(restock: Restock, isResent = false): Promise<void> {
-    const { id, change, units } = restock
-    const { outcome } = await this.#client.callAnyNode((api) => api.stock.update([change], id))
+    const { what, variant, send } = restock
+    const { outcome } = await this.#client.callAnyNode(send)
     this.#client.count(`restocks ${outcome.kind}`)
-    this.#cluster.note(`${id} adds ${units} of ${change.variant}: ${outcome.kind}`)
-    if (outcome.kind === 'done') this.supplied.set(change.variant, this.supplied.get(change.variant)! + units)
+    this.#cluster.note(`${what} of ${variant}: ${outcome.kind}`)
+    if (outcome.kind === 'done') this.supplied.set(variant, this.supplied.get(variant)! + outcome.value)
     else if (outcome.kind === 'unknown' || (isResent && !isLogRefusal(outcome.fault)))
       this.#unknown.push(restock)
   }

@@ -15,6 +15,8 @@ import { OrderTable } from '#node/shop/orders/orders-table.ts'
 import * as fulfillment from '#node/shop/orders/shipments/fulfillment.ts'
 import * as shipmentRules from '#node/shop/orders/shipments/shipment-rules.ts'
 import * as business from '#node/shop/orders/unfinished-business.ts'
+import { CommittedTable } from '#node/shop/stock/committed-table.ts'
+import { DeliveryTable } from '#node/shop/stock/deliveries-table.ts'
 import { StockTable } from '#node/shop/stock/stock-table.ts'
 import { mutate } from '#test/sim/mutants/mutations.ts'
 import type { Invariant } from './model/violation.ts'
@@ -37,6 +39,15 @@ const errors: Record<Invariant, Record<string, () => void>> = {
       }),
   },
   stock: {
+    'committed units never fall': () =>
+      mutate(CommittedTable.prototype, 'add', (original, change) =>
+        original({ ...change, units: Math.max(0, change.units) }),
+      ),
+    'returns always go to the main stock': () =>
+      mutate(StockTable.prototype, 'add', (original, change, cause, index) =>
+        original(cause.reason === 'return' ? { ...change, store: undefined } : change, cause, index),
+      ),
+    'a delivery is not remembered': () => mutate(DeliveryTable.prototype, 'insert', () => undefined),
     'units are never restocked': () =>
       mutate(StockTable.prototype, 'add', (original, change, cause, index) =>
         original({ ...change, units: Math.min(0, change.units) }, cause, index),

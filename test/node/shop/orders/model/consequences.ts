@@ -105,6 +105,7 @@ export function follow(
   added: readonly HistoryEvent[],
 ): void {
   model.isPickup = isPickup(order)
+  if (!model.isPickup) model.stock = undefined
   for (const event of added) followEvent(stage, model, event)
   followStatus(stage, order, model, added)
   if (order.lines[0]!.variant === 'card') followPurchase(stage, order, model)

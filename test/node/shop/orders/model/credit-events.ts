@@ -9,6 +9,7 @@ import { recordRefund } from './card-books.ts'
 import type { ModelOrder } from './model-order.ts'
 import { drawItems } from './placing.ts'
 import { findLine, transition, withOne, type Events, type Plan, type Scene } from './scene.ts'
+import { drawStock } from './stock-events.ts'
 import { demand } from './violation.ts'
 
 /** Returns where a credited unit goes that is to come back. One that never left the counter is restocked at once. */
@@ -30,11 +31,20 @@ function planUnit(scene: Scene, name: string, to: 'credited' | 'refunded'): Plan
   const isReturn = model.lines.get(name)!.shipped > 0 && random.chance(0.5)
   const isStoreCredit = to === 'refunded' && random.chance(0.4)
   const flags = { ...(isReturn && { isReturn }), ...(isStoreCredit && { isStoreCredit }) }
+  const isElsewhere = 'restock' in choice && scene.stage.books.hasStore && random.chance(0.5)
+  const stock = isElsewhere ? drawStock(scene.stage.books, random) : model.stock
   return {
-    command: transition(scene, { to, lines, ...choice, ...flags }),
+    command: transition(scene, {
+      to,
+      lines,
+      ...choice,
+      ...flags,
+      ...(isElsewhere && { store: stock ?? null }),
+    }),
     record(findAdded) {
       const event = findAdded(to)!
       model.creditUnit(name, event.index, place, isReturn)
+      for (const unit of model.credited) if (unit.entry === event.index) unit.stock = stock
       if (event.kind === 'refunded') recordRefund(scene, event, event.amount, isStoreCredit)
     },
   }

@@ -12,8 +12,10 @@ import { countPlaces } from '#node/shop/orders/ledger/places.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { listUnfinishedBusiness, type Business } from '#node/shop/orders/unfinished-business.ts'
 import type { Quote } from '#node/shop/quotes/quote.ts'
+import { variantId } from '#test/fixtures/stores.ts'
 import { getDebt, getTolerance } from './consequences.ts'
 import type { ModelOrder } from './model-order.ts'
+import { storeId } from './model-shop.ts'
 import type { Stage } from './stage.ts'
 import { demand, demandEqual } from './violation.ts'
 
@@ -203,9 +205,15 @@ export function checkFamily(stage: Stage, family: readonly ModelOrder[]): void {
   demand('money', sumBy(family, ({ held, taken }) => held + taken) >= 0, 'more was refunded than paid')
 }
 
-export function checkStock({ shop, books }: Stage): void {
-  for (const name of books.supplied.keys())
-    demandEqual('stock', `the stock of ${name}`, shop.stock(name), books.countOnShelf(name))
+export function checkStock({ shop, books, isFinalized }: Stage): void {
+  const variants = [...books.supplied.keys()].map(variantId)
+  for (const stock of books.hasStore ? [undefined, storeId] : [undefined])
+    for (const { variant, level, committed } of shop.voter.shop.stock.list(variants, stock)) {
+      const what = `${variant} in ${stock ?? 'the main stock'}`
+      demandEqual('stock', `the quantity of ${what}`, level?.quantity, books.countOnShelf(variant, stock))
+      const expected = isFinalized ? books.countCommitted(variant, stock) : undefined
+      demandEqual('stock', `the committed units of ${what}`, committed, expected)
+    }
 }
 
 /**

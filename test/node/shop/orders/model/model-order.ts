@@ -23,6 +23,8 @@ type CreditedUnit = {
   /** The index of the event that has ended the wait for the unit. */
   arrival?: number
   place: 'awaited' | 'kept' | 'discarded' | 'restocked'
+  /** The store that has the unit if it is restocked, or undefined for the main stock. */
+  stock: string | undefined
 }
 /** A shipment of one unit. It `isExtra` if the unit was not to ship. */
 type Parcel = { number: number; name: string; isExtra: boolean; isAtCounter: boolean }
@@ -57,6 +59,8 @@ export class ModelOrder {
   isOpen = true
   isSale = true
   isPickup = false
+  /** The store from which the goods come, or undefined for the main stock. */
+  stock: string | undefined
   /** Whether the order has a download that was not released when it was ordered. */
   isPreorder = false
   isInReview = false
@@ -105,6 +109,7 @@ export class ModelOrder {
     this.#prices = prices
     this.#zlotyRate = original ? original.#zlotyRate : prices.zlotyRate
     this.#share = share
+    this.stock = original?.stock
     this.family = original?.family ?? []
     this.family.push(this)
   }
@@ -222,7 +227,7 @@ export class ModelOrder {
     const { shipped } = this.lines.get(name)!
     const each = this.#remove(name, 1, comesBack)
     if (shipped > (this.lines.get(name)?.shipped ?? 0)) {
-      this.credited.push({ name, entry, place })
+      this.credited.push({ name, entry, place, stock: this.stock })
       this.listOpenRequests()
         .find((request) => request.name === name)
         ?.settledBy.push(entry)
@@ -377,6 +382,16 @@ export class ModelOrder {
       kept: this.countCredited(name, 'kept'),
       overshipped: this.countOvershipped(name),
     }
+  }
+
+  /**
+   * Returns the units of a variant that this order has taken from a stock, less those that it has returned
+   * there.
+   */
+  countTakenFrom(name: string, stock: string | undefined): number {
+    const restocked = this.credited.filter((unit) => unit.name === name && unit.place === 'restocked')
+    const taken = stock === this.stock ? this.countTaken(name) + restocked.length : 0
+    return taken - restocked.filter((unit) => unit.stock === stock).length
   }
 
   /** Returns the units of a variant that are out of stock for this order. */

@@ -9,10 +9,12 @@ import { omitUndefined } from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
 import { bookPayment } from './card-books.ts'
 import { ModelOrder } from './model-order.ts'
+import type { Stock } from './model-shop.ts'
 import { home, limited } from './opening.ts'
 import { downloads, getPrice, gift, goods, toProduct } from './price-list.ts'
 import type { Plan } from './scene.ts'
 import type { Stage } from './stage.ts'
+import { drawStock } from './stock-events.ts'
 import { demand } from './violation.ts'
 
 /** What a customer orders. */
@@ -21,6 +23,8 @@ type Wish = {
   readonly isByShopper: boolean
   readonly hasCode: boolean
   readonly isPickup: boolean
+  /** The store of a pickup. */
+  readonly stock?: Stock
   readonly paymentMethod: 'on-delivery' | 'bank-transfer' | undefined
   /** A gift card with which a shopper pays 5.00 at the checkout. */
   readonly card?: OrderId
@@ -53,6 +57,7 @@ export function drawOrder({ books }: Stage, random: SeededRandom): Wish {
     isByShopper: 'card' in items || random.chance(0.6),
     hasCode: !('card' in items) && random.chance(0.4),
     isPickup: hasParcel && random.chance(0.4),
+    stock: drawStock(books, random),
     paymentMethod: random.chance(0.2)
       ? undefined
       : random.pick(['bank-transfer', hasParcel ? 'on-delivery' : 'bank-transfer']),
@@ -77,7 +82,7 @@ export function planOrder(
   const currency = prices.zlotyRate === null ? 'USD' : 'PLN'
   const terms = omitUndefined({
     discountCode: hasCode ? 'QUARTER' : undefined,
-    shippingMethod: hasParcel ? (isPickup ? 'Counter' : 'DHL') : undefined,
+    shippingMethod: hasParcel ? (isPickup ? (wish.stock ? 'Store' : 'Counter') : 'DHL') : undefined,
     paymentMethod,
   })
 
@@ -89,6 +94,7 @@ export function planOrder(
     }
     const share = (name: string): number => (hasCode && isCovered(name) ? 0.75 : 1)
     const model = new ModelOrder(id, prices, share)
+    if (isPickup) model.stock = wish.stock
     model.add(items)
     if (promotion === 'pairs') model.makeEverySecondFree()
     else for (const name of names.filter(isPromoted)) model.lines.get(name)!.value *= 0.6 / share(name)
@@ -96,6 +102,9 @@ export function planOrder(
     if (hasParcel && !isPickup) model.chargeShipping()
     if (card && isByShopper) bookPayment(books, model, card, 500)
     stage.addOrder(model)
+    for (const name of model.lines.keys())
+      if (books.supplied.has(name))
+        demand('stock', books.countOnShelf(name, model.stock) >= 0, `${name} is oversold`)
   }
 
   if (!isByShopper) {

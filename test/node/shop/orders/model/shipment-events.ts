@@ -8,6 +8,7 @@ import { listAwaitedReturns } from '#node/shop/orders/shipments/returns.ts'
 import { listAllShipments } from '#node/shop/orders/shipments/shipments.ts'
 import { downloads } from './price-list.ts'
 import { findLine, transition, withOne, type Events, type Plan, type Scene } from './scene.ts'
+import { drawStock } from './stock-events.ts'
 import { demand } from './violation.ts'
 
 /** Plans a shipment of one unit of a line. If it `hasLeft`, the unit may be one that was not to ship. */
@@ -81,8 +82,13 @@ export const shipmentEvents = {
         [{ to: 'return-received', restock: false }, 'discarded'],
         [{ to: 'return-waived' }, 'kept'],
       ])
+      const { books } = scene.stage
+      const isElsewhere = place === 'restocked' && books.hasStore && random.chance(0.5)
+      const stock = isElsewhere ? drawStock(books, random) : model.stock
+      if (isElsewhere) change.store = stock ?? null
       const record: Plan['record'] = (findAdded) => {
         unit.place = place
+        unit.stock = stock
         unit.arrival = findAdded('return-received', 'return-waived')!.index
       }
       return { command: transition(scene, { ...change, entry, lines }), isFact: true, record }

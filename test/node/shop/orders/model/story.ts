@@ -25,6 +25,7 @@ import type { FindAdded, Plan } from './scene.ts'
 import { shipmentEvents } from './shipment-events.ts'
 import { shopEvents } from './shop-events.ts'
 import { Stage } from './stage.ts'
+import { stockEvents } from './stock-events.ts'
 import { demand, demandEqual, Violation } from './violation.ts'
 
 const events = {
@@ -34,6 +35,7 @@ const events = {
   ...creditEvents,
   ...requestEvents,
   ...shopEvents,
+  ...stockEvents,
 }
 
 /** The name of something that can happen. */

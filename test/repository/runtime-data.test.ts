@@ -89,7 +89,6 @@ test('replicated modules use Unicode-dependent functions only in reviewed files,
     'only the node that reads an import looks up the spellings of a SKU': [
       'node/shop/catalog/variants-table.ts',
     ],
-    'only the node that got a request looks up its barcodes': ['node/shop/catalog/barcodes.ts'],
     'only ASCII letters are converted': [
       'node/shop/discounts/discounts-table.ts',
       'node/shop/invoices/invoices-table.ts',

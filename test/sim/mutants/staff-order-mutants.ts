@@ -84,7 +84,7 @@ export const staffOrderMutants: readonly Mutant[] = [
     apply: () =>
       mutate(plans, 'planDraft', (planDraft, ...values) => {
         const plan = planDraft(...values)
-        return { ...plan, units: new Map([...plan.units].filter(([, units]) => units > 0)) }
+        return { ...plan, units: plan.units.filter(({ units }) => units > 0) }
       }),
   },
   {

@@ -79,6 +79,8 @@ export type LineChange = MergedProduct & {
   readonly stockLines?: readonly number[] | undefined
   /** What a CSV file says of its quantities, until `resolveShelves` has applied it. */
   readonly shelves?: Shelves | undefined
+  /** Set if this file has imported the product before. */
+  readonly isRepeated?: boolean
   readonly oldPaths?: readonly string[] | undefined
   readonly translations?: readonly ProductTranslation[]
 }

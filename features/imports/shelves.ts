@@ -14,6 +14,7 @@ import type { FormatContext } from './formats/format.ts'
 import type { Question } from './questions.ts'
 import type { Run } from './run.ts'
 import type { StoreChange } from './stock.ts'
+import { asksToKeep, stockQuestion } from './undoing.ts'
 
 const quantityQuestion: Question<'on-hand' | 'available'> = {
   id: 'quantity',
@@ -138,7 +139,9 @@ async function resolveGroup<Item extends LineChange>(run: Run, items: readonly I
   }
   const getStock: GetStock = (variant, store) => levels.get(`${store ?? ''}/${variant}`)!
   return items.map((item, at) => {
-    const storeChanges = listStoreChanges(run, item, getStock)
+    const differing = listStoreChanges(run, item, getStock)
+    const isKept = differing.length > 0 && item.isRepeated && asksToKeep(run, stockQuestion, item)
+    const storeChanges = isKept ? [] : differing
     const converted = ids[at]!.length === 0 ? item : takeOffCommitted(run, item, ids[at]!, getStock)
     return { ...item, ...converted, ...(storeChanges.length > 0 && { storeChanges }) }
   })

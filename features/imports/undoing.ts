@@ -24,7 +24,8 @@ import type { Question } from './questions.ts'
 import type { Run } from './run.ts'
 import { stampProduct, stampVariant, stockKeys, toAttributeKey, toFieldKey, type Stamps } from './stamps.ts'
 
-const stockQuestion: Question<'keep' | 'overwrite'> = {
+/** Asked of a file that would undo sales or counts. */
+export const stockQuestion: Question<'keep' | 'overwrite'> = {
   id: 'stock',
   text: 'This file repeats stock that you have imported before, but sales or counts have changed that stock since. Which is right?',
   choices: {
@@ -172,7 +173,11 @@ function keepStock(known: Known, levels: Levels): LineChange['stock'] | null {
 }
 
 /** Asks whether the shop's values stay, and notes it in the report if they do. */
-function asksToKeep({ tally, questions }: Run, question: Question, { change, line }: LineChange): boolean {
+export function asksToKeep(
+  { tally, questions }: Run,
+  question: Question,
+  { change, line }: LineChange,
+): boolean {
   const subject = { handle: change.handle, line }
   const keeps = questions.ask(question, subject) === 'keep'
   if (keeps) tally.warnings.add('assumption', keptWarnings[question.id as 'stock' | 'edits'], subject)
@@ -183,7 +188,9 @@ function review(run: Run, known: Known, levels: Levels): LineChange {
   const stock = keepStock(known, levels)
   const item = stock && asksToKeep(run, stockQuestion, known.item) ? { ...known.item, stock } : known.item
   const kept = run.restores ? null : keepEdits(run, known, item)
-  return kept && asksToKeep(run, editsQuestion, item) ? kept : item
+  const reviewed = kept && asksToKeep(run, editsQuestion, item) ? kept : item
+  // The quantities of stores have no stamps of their own, so they repeat only if the whole file does.
+  return known.last.files.includes(run.fileStamp) ? { ...reviewed, isRepeated: true } : reviewed
 }
 
 async function reviewGroup(run: Run, items: readonly LineChange[]): Promise<LineChange[]> {

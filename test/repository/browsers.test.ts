@@ -36,7 +36,7 @@ const optionalApis = new Map([
   ['http/core/ui/scanner/scanner.js: vibrate', 'it refuses a scan only in red and with a buzzer'],
 ])
 
-const files = repositoryFiles().filter((path) => /^(http|features)\//.test(path))
+const files = repositoryFiles().filter((path) => /^(http\/|features\/|util\/.*\.js$)/.test(path))
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')
 const listFiles = (extension: string): string[] => files.filter((path) => path.endsWith(extension))
 

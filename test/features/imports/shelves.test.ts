@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest'
 import { asAdmin, fetchFrom, startShop } from '#test/fixtures/shop.ts'
-import { fillStockroom, order, readQuantity } from '#test/http/shop/stock/stockroom.ts'
+import { callAdmin, fillStockroom, order, readQuantity } from '#test/http/shop/stock/stockroom.ts'
 
 async function start(hasStore = false) {
   const { app } = await startShop()
@@ -55,6 +55,17 @@ test('a store’s rows set that store, and leave the other stocks alone', async 
   expect(await send(file, `?${answers}`)).toMatchObject(report)
   expect([await readQuantity(app, 'JACKET', 'hamburg'), await readQuantity(app, 'JACKET')]).toEqual([4, 10])
   expect(await readQuantity(app, 'MUG')).toBeNull()
+})
+
+test('a store’s file that comes again asks before it undoes a sale', async () => {
+  const { app, send, listQuestions } = await start(true)
+  const [file, answers] = [inventory('jacket,JACKET,Hamburg,4'), 'answers=location.hamburg=store.hamburg']
+  await send(file, `?${answers}`)
+  expect(await listQuestions(file, `&${answers}`)).toEqual(['location.hamburg'])
+  await callAdmin(app, 'POST', 'stock', { changes: [{ sku: 'JACKET', store: 'hamburg', delta: -1 }] })
+  expect(await listQuestions(file, `&${answers}`)).toEqual(['location.hamburg', 'stock'])
+  await send(file, `?${answers},stock=keep`)
+  expect(await readQuantity(app, 'JACKET', 'hamburg')).toBe(3)
 })
 
 test('a count sheet is no list of products', async () => {

@@ -52,6 +52,8 @@ export type Reading = {
   readonly doubtful: Set<VariantId>
   /** The time of the newest export that the file's rows come from. */
   exportedAt?: string
+  /** Set if a quantity has two readings, between which the choice of the decimal mark decides. */
+  isAmbiguous?: boolean
 }
 
 /** @throws `invalid-request` */
@@ -129,10 +131,11 @@ function pickVariant({ columns }: FileContext, row: Row, found: readonly Variant
 }
 
 /** @throws LineError */
-function readUnits({ table, columns }: FileContext, row: Row): number {
+function readUnits({ table, columns }: FileContext, row: Row, reading: Reading): number {
   const text = row.textOrEmpty(columns.quantity)
   const read = readQuantity(table.numbers.toWritten(row, columns.quantity, table.header))
   if (!isRefusal(read) && read.sign === '' && read.quantity <= stockQuantityMax) return read.quantity
+  if (isRefusal(read) && read.refused === 'ambiguous') reading.isAmbiguous = true
   const doubt = isRefusal(read) ? describeDoubt(read, text) : null
   throw row.toError(
     doubt ?? withValues('{value} is no whole number of units, or has a sign', { value: quote(text) }),
@@ -165,7 +168,11 @@ function addRow(file: FileContext, row: Row, reading: Reading): void {
   if (fault !== null) throw row.toError(fault)
   const variant = pickVariant(file, row, listCandidates(file, row))
   const note = readNote(file, row)
-  reading.entries.push([variant, readUnits(file, row), task.kind === 'count' ? (note?.onHand ?? null) : null])
+  reading.entries.push([
+    variant,
+    readUnits(file, row, reading),
+    task.kind === 'count' ? (note?.onHand ?? null) : null,
+  ])
   if (note?.time !== undefined && note.time > (reading.exportedAt ?? '')) reading.exportedAt = note.time
 }
 

@@ -179,7 +179,7 @@ function taskPages(kind: TaskKind) {
       const { reading, ignored } = await readFile(shop, task, table)
       return await previewView(shop, task, reading, [
         notices(ignored),
-        choicesForm(reading.entries.length === 0),
+        choicesForm(reading.isAmbiguous ?? reading.entries.length === 0),
       ])
     },
     fail: ({ shop }, message, typed) => startView(shop, kind, typed, message),

@@ -164,6 +164,7 @@ describe('a scanner', needs(chromium), () => {
     expect(await scan(page, '01234565')).toContain('All items are packed')
     await scan(page, order.number)
     expect(await scan(page, '01040063813339311728033110AB12')).toContain('Take the extra unit out')
+    expect(await scan(page, 'UPS')).toContain('is not to be packed')
     await leave(page, page.keyboard.type(`https://id.gs1.org/01/00${barcodes.MUG}/10/A\n`))
     expect(await page.locator('.refused').innerText()).toContain('is an item, and no label')
     expect(await order.read()).toMatchObject({ status: 'placed' })

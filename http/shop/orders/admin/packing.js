@@ -76,7 +76,8 @@ function createPacker(form, orderNumber) {
     const line = matches.find(lacksUnits)
     if (matches.length === 0) {
       if (slipPattern.test(dropSymbology(code))) scanSlip(dropSymbology(code))
-      else if (awaitsLabel()) ship(code)
+      // Every tracking number has a digit. A carrier's name that was typed very fast has none.
+      else if (awaitsLabel() && /\d/.test(code)) ship(code)
       else reportScan('wrong', code)
     } else if (line === undefined) reportScan('surplus', matches[0]?.title)
     // The code can't tell which of two variants is in the packer's hand, even if one of them is complete.

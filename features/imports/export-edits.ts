@@ -39,6 +39,8 @@ const deletedProductWarning =
   'These products were deleted or got another handle after the export. You have not edited them in the file, so they are not created again.'
 const deletedVariantWarning =
   'Variants were deleted after the export. You have not edited them in the file, so they are not created again.'
+const sortedWarning =
+  'The rows were sorted after the export. The variants keep their order, which you can change in the product’s form.'
 
 function isUnedited({ patch }: FileVariant, note: ExportedValues, name: (typeof variantNames)[number]) {
   return patch[name] === undefined || markVariant(patch, name) === note.variant[variantNames.indexOf(name)]
@@ -85,12 +87,18 @@ function isRowUnedited(row: FileVariant, note: ExportedValues): boolean {
   return stock === null && variantNames.every((name) => isUnedited(row, note, name))
 }
 
-/** Gives the exported variants the shop's order, unless the file has changed theirs. New rows stay in place. */
+/** Returns whether the exported variants have another order in the file than they had in the export. */
+function isReordered(rows: FileVariant[], originals: Map<FileVariant, Original>): boolean {
+  const exported = rows.flatMap((row) =>
+    originals.get(row)?.current ? originals.get(row)!.note.position : [],
+  )
+  return exported.some((position, at) => position < (exported[at - 1] ?? 0))
+}
+
+/** Gives the exported variants the shop's order. New rows stay in place. */
 function keepOrder(rows: FileVariant[], originals: Map<FileVariant, Original>, known: readonly Variant[]) {
   const getCurrent = (row: FileVariant) => originals.get(row)?.current
   const existing = rows.filter(getCurrent)
-  const exported = existing.map((row) => originals.get(row)!.note.position)
-  if (exported.some((position, at) => position < (exported[at - 1] ?? 0))) return rows
   const positions = new Map(known.map((variant, at) => [variant, at]))
   const sorted = existing.sort(ascending((row) => positions.get(getCurrent(row)!)!)).values()
   return rows.map((row) => (getCurrent(row) ? sorted.next().value! : row))
@@ -148,7 +156,11 @@ export function selectEdits(
   }
   if (rows.length < product.variants.length) warn('assumption', deletedVariantWarning)
 
-  const variants = keepOrder(rows, originals, before.variants).map((row) => {
+  // People sort a sheet to find its rows, and not to arrange the variants.
+  const isMoved = isReordered(rows, originals)
+  if (isMoved && isCsv) warn('assumption', sortedWarning)
+  const ordered = isMoved && !isCsv ? rows : keepOrder(rows, originals, before.variants)
+  const variants = ordered.map((row) => {
     const { note, current } = originals.get(row) ?? {}
     if (note === undefined || current === undefined) return row
     const patch = { ...row.patch, id: current.id }

@@ -4,7 +4,7 @@ import { chooseColumns, mapColumns, parseChoices, type ColumnFields } from '#htt
 import { nameAmountColumns } from '#http/core/csv/currencies.ts'
 import { Header } from '#http/core/csv/table.ts'
 import { msg } from '#http/core/ui/i18n/admin.ts'
-import { nameListColumns } from './formats/lists.ts'
+import { listTitles, nameListColumns } from './formats/lists.ts'
 import { listMetafields } from './formats/metafields.ts'
 import { listOldUrlFields } from './formats/old-urls.ts'
 import { shopifyFields, shopifyTitles } from './formats/shopify-columns.ts'
@@ -59,7 +59,7 @@ const kindNames = Object.keys(fileKinds) as FileKind[]
 /** The column titles of all kinds, by which a file's header is found. */
 export const knownTitles = Object.values(fileKinds)
   .flatMap(({ fields }) => Object.values(fields).flatMap(({ titles }) => titles))
-  .concat(Object.values(shopifyTitles).flat())
+  .concat(Object.values(shopifyTitles).flat(), Object.values(listTitles).flat())
 
 /**
  * Detects a file's kind from its header. If staff chose `columns` for fields that this kind lacks, it returns
@@ -82,7 +82,7 @@ function detectKind(header: Header, columns: string | undefined): FileKind {
 export function listChosenFields(header: Header, columns: string | undefined): string[] {
   const named = [...parseChoices(columns).keys()]
   if (!Object.keys(shopifyFields).every((name) => named.includes(name))) return named
-  const given = new Header(header.titles, header.line)
+  const given = nameListColumns(new Header(header.titles, header.line))
   return Object.entries(shopifyFields).flatMap(([name, { titles }]) =>
     header.find(titles) === given.find(titles) ? [] : name,
   )

@@ -1,7 +1,8 @@
 /** The rules for a list that a merchant or a supplier has written, in contrast to the export of a shop. */
 
-import { omit } from 'es-toolkit/object'
+import { mapValues, omit } from 'es-toolkit/object'
 import { quote } from '#http/core/csv/cells.ts'
+import { nameAmountColumns } from '#http/core/csv/currencies.ts'
 import { Header, LineError, normalizeTitle, type Column } from '#http/core/csv/table.ts'
 import type { ProductFields } from '#node/shop/catalog/product.ts'
 import type { VariantPatch } from '#node/shop/catalog/variant.ts'
@@ -10,7 +11,54 @@ import type { FileProduct, FileVariant, Rows, Shelves } from './format.ts'
 import { getOptionTitles, optionColumnsMin, shopifyTitles, type Reading } from './shopify-columns.ts'
 
 /** The titles of the columns that are options of a list, without anybody choosing them. */
-const optionTitles = new Set(['Size', 'Color', 'Colour', 'Größe', 'Farbe'].map(normalizeTitle))
+const optionTitles = new Set(
+  ['Size', 'Color', 'Colour', 'Größe', 'Grösse', 'Groesse', 'Farbe'].map(normalizeTitle),
+)
+
+/** The titles that people give the columns of a list. Each counts only if the list lacks the usual title. */
+export const listTitles = {
+  title: ['Product', 'Item', 'Artikel', 'Artikelname', 'Produkt', 'Produktname', 'Bezeichnung', 'Titel'],
+  sku: ['Article number', 'Artikelnummer', 'Artikelnr.', 'Art.-Nr.'],
+  price: ['Selling price', 'Preis', 'Verkaufspreis'],
+  quantity: [
+    'In stock',
+    'Inventory',
+    'Stock level',
+    'Stock quantity',
+    'Bestand',
+    'Lagerbestand',
+    'Lager',
+    'Anzahl',
+  ],
+  description: ['Beschreibung'],
+  published: ['Active', 'Aktiv'],
+} as const
+
+/** The usual title of each of those columns. It is none by which Shopify's own files are recognized. */
+const usualTitles: Record<keyof typeof listTitles, string> = {
+  title: 'Name',
+  sku: 'SKU',
+  price: 'Price',
+  quantity: 'Stock',
+  description: 'Description',
+  published: 'Published',
+}
+
+/** Returns the header's names, with the usual titles in place of `listTitles`, and of a weight with a unit. */
+function toUsualNames(given: Header): string[] {
+  const header = given.has(shopifyTitles.price) ? given : nameAmountColumns(given, listTitles.price)
+  const names = [...header.names]
+  for (const field of Object.keys(listTitles) as (keyof typeof listTitles)[]) {
+    const at = header.has(shopifyTitles[field]) ? undefined : header.find(listTitles[field])
+    // A title such as `In stock?` asks for yes or no.
+    if (at !== undefined && !names[at]!.endsWith('?')) names[at] = usualTitles[field]
+  }
+  if (header.has(shopifyTitles.grams, 'Variant Weight')) return names
+  const weight = names.findIndex((name) => /^(?:weight|gewicht)\b(?!.*\bunit)/i.test(name))
+  if (weight !== -1 && (header.findUnit(weight) !== undefined || header.has('Weight unit')))
+    names[weight] = 'Variant Weight'
+  return names
+}
 
 /** A product's texts, each with its columns. The last column that is filled gives the text. */
 const textColumns = {
@@ -29,7 +77,7 @@ const textFields = Object.keys(textColumns) as (keyof typeof textColumns)[]
  */
 export function nameListColumns(header: Header): Header {
   const hasHandles = header.has(shopifyTitles.handle)
-  const names = [...header.names]
+  const names = hasHandles ? [...header.names] : toUsualNames(header)
   if (hasHandles) {
     const otherTitles = new Set(shopifyTitles.title.slice(1).map(normalizeTitle))
     for (const [at, name] of names.entries()) if (otherTitles.has(normalizeTitle(name))) names[at] = ''
@@ -77,6 +125,26 @@ function joinNames(options: VariantPatch['options']): string {
   return JSON.stringify(Object.keys(options ?? {}).sort())
 }
 
+/** Gives option values that differ only by their letter case one spelling: the shop's, or else the first. */
+function unifySpellings(variants: readonly FileVariant[], before: ProductFields | null): FileVariant[] {
+  const spellings = new Map<string, string>()
+  const spell = (value: string, name: string): string =>
+    spellings.getOrInsert(`${name}\0${value.toLowerCase()}`, value)
+  const known = new Set<string>()
+  for (const { name, values } of before?.options ?? [])
+    for (const value of values) {
+      spell(value, name)
+      known.add(`${name}\0${value}`)
+    }
+  return variants.map((variant) => {
+    if (variant.patch.options === undefined) return variant
+    const options = mapValues(variant.patch.options, (value, name) =>
+      known.has(`${name}\0${value}`) ? value : spell(value, name),
+    )
+    return { ...variant, patch: { ...variant.patch, options } }
+  })
+}
+
 /**
  * Adapts the options that are named after their columns. A variant that a row finds by its SKU keeps its
  * options, because a supplier may write "GRY" for "Gray". So does the only variant of a product without any.
@@ -93,7 +161,7 @@ export function fitOptions(
   bySku.delete('')
   const isSingle = product.variants.length === 1 && before?.options.length === 0
   const byLine = new Map(rows.map((row) => [row.line, row]))
-  const fitted = product.variants.map((variant) => {
+  const fitted = unifySpellings(product.variants, before).map((variant) => {
     const known = bySku.get(variant.patch.sku ?? '') ?? (isSingle ? before.variants[0] : undefined)
     if (known === undefined) return { variant, options: variant.patch.options, isNew: true }
     const row = byLine.get(variant.line)!

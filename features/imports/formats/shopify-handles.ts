@@ -48,7 +48,19 @@ function isTotal(row: Row, columns: ShopifyColumns, hasSkus: boolean): boolean {
 export function createIdentifier(columns: ShopifyColumns, context: FormatContext): (row: Row) => Handle {
   // A list without titles or prices can only change variants that exist.
   if (columns.handle === undefined && (columns.title === undefined || columns.price === undefined))
-    return (row) => identifyBySku(context, row, columns.sku)
+    return (row) => {
+      const looksNew = columns.title !== undefined || columns.options.length > 0
+      if (looksNew && row.isFilled(columns.sku) && listSkuOwners(context, row, columns.sku).length === 0)
+        throw row.toError(
+          withValues(
+            'no variant has the SKU {sku}; to add a product, choose the columns of its title and its price',
+            {
+              sku: quote(row.textOrEmpty(columns.sku)),
+            },
+          ),
+        )
+      return identifyBySku(context, row, columns.sku)
+    }
   const handles = new UniqueHandles()
   const byTitle = new Map<string, Handle>()
   let lacksHandles: boolean | undefined

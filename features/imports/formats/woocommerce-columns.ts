@@ -9,6 +9,7 @@ import { type ColumnFields, labelFields } from '#http/core/csv/columns.ts'
 import { nameAmountColumns } from '#http/core/csv/currencies.ts'
 import { Header, type Column } from '#http/core/csv/table.ts'
 import { msg } from '#http/core/ui/i18n/admin.ts'
+import { listTitles } from './lists.ts'
 import { listOptionFields } from './shopify-columns.ts'
 
 /**
@@ -227,11 +228,13 @@ export function translateWooHeader(given: Header): Header {
 /** Returns whether a translated header is WooCommerce's, whatever columns have been added to it. */
 export function isWooCommerce(header: Header): boolean {
   const has = (field: Field): boolean => header.has(titlesByField[field])
-  const hasPrice = has('regularPrice') || has('salePrice')
+  const listPrices = ['Price', ...listTitles.price]
+  const hasListPrice = nameAmountColumns(header, listPrices).has(listPrices)
+  const hasPrice = has('regularPrice') || (has('salePrice') && !hasListPrice)
   // Many lists have a type, a name and a status. WooCommerce's export has no `Price`, and no `Status` unless
   // all of its titles are the importer's field names.
   const isList =
-    nameAmountColumns(header, ['Price']).has('Price') ||
+    hasListPrice ||
     (header.has('Status') && !header.has('Published', 'parent_id', 'stock_quantity', 'stock_status'))
   if (!hasPrice && (isList || !(has('type') && has('name') && has('published')))) return false
   if (header.has('Title') && !has('name')) return false

@@ -45,6 +45,14 @@ test('an edited price applies, a product that was archived since stays so, and t
   expect([product('bowl').status, ...listPlates()]).toEqual(['archived', 'Red 2500', 'Blue 2100'])
 })
 
+test('sorting the rows changes no product, and the report says that', async () => {
+  const { rows, loadRows, listPlates } = await startExported()
+  const report = await loadRows(rows.toReversed())
+  expect(report).toMatchObject({ updated: 0, unchanged: 2 })
+  expect(listWarnings(report)).toContain('The variants keep their order')
+  expect(listPlates()).toEqual(['Red 2000', 'Blue 2100'])
+})
+
 test('newer texts, prices, images and attributes stay beside edits of the same product', async () => {
   const { rows, send, loadRows, product, listPlates, red, blue } = await startExported()
   const attributes = [{ name: 'Material', values: ['Steel'] }]
@@ -94,11 +102,11 @@ describe('a variant without a SKU', () => {
     expect(listPlates()).toEqual(['Ruby 2000', 'Blue 2100'])
   })
 
-  test('is added by a copied row, and moved with its row', async () => {
+  test('is added at the place of a copied row, while the others keep their order', async () => {
     const { rows, loadRows, listPlates } = await startExported()
     const report = await loadRows([{ ...rows[2], 'Option1 Value': 'Green' }, rows[2], rows[1]])
     expect(report.stockUpdated).toBe(1)
-    expect(listPlates()).toEqual(['Green 2100', 'Blue 2100', 'Red 2000'])
+    expect(listPlates()).toEqual(['Green 2100', 'Red 2000', 'Blue 2100'])
   })
 })
 

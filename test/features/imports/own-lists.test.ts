@@ -31,6 +31,11 @@ describe('a supplier’s list', () => {
     ['SKU,Name,Type,Status,Price\nSC,Scarf,Accessories,active,9', '', ['Type']],
     ['SKU,Name,Type,Published,Price (USD)\nSC,Scarf,Accessories,TRUE,9', '', ['Type']],
     ['SKU,Name,Type,Status,Stock\nSC,Scarf,Accessories,active,9', '', ['Type']],
+    [
+      'Artikelnummer,Beschreibung,Preis\nSC,GRY,9',
+      toForm({ sku: 1, description: 2, price: 3 }),
+      ['Beschreibung'],
+    ],
     ['Handle,Name,Price\nscarf,SCARF GRY,9', '', ['Name']],
     ['SKU,Description,Cost\nSC,GRY,9', toForm({ sku: 1, description: 2, cost: 3 }), ['Description']],
   ])('%j changes the variant, and no text (%#)', async (file, query, ignored) => {
@@ -66,6 +71,10 @@ describe('a list that a merchant writes', () => {
     ['with Title', beanies.replace('Name', 'Title'), ''],
     ['with the name only once', beanies.replace(/Beanie(?=,B-[23])/g, ''), ''],
     ['with the name in another letter case', beanies.replace('Beanie,B-2', 'beanie,B-2'), ''],
+    ['with a value in another letter case', beanies.replace('M,Red', 'M,red'), ''],
+    ['with other titles', beanies.replace(head, 'Product,Article number,Size,Color,Price,In stock\n'), ''],
+    ['with German titles', beanies.replace(head, 'Artikel,Art.-Nr.,Size,Color,Preis ($),Bestand\n'), ''],
+    ['with a sale price', beanies.replace('Stock', 'Stock,Sale price').replace(/(?<=\d)\n/g, ',9\n'), ''],
     ['without SKUs', beanies.replace(/SKU,|B-\d,/g, ''), ''],
     ['with chosen columns', beanies, '?columns=title=1,option1Value=Size,option2Value=Color'],
   ])('gives one product with variants %s, and changes nothing a second time', async (_, file, query) => {
@@ -87,6 +96,25 @@ describe('a list that a merchant writes', () => {
     ])
   })
 
+  test.each([
+    ['Name,Price,Active\nCap,5,no', { status: 'draft' }],
+    ['Name,Price,Gewicht (kg)\nCap,5,1.5', { variants: [{ weightGrams: 1_500 }] }],
+    ['Name,Price,Weight in kg\nCap,5,2', { variants: [{ weightGrams: 2_000 }] }],
+    ['Name,Price,Weight,Weight unit\nCap,5,2,kg', { variants: [{ weightGrams: 2_000 }] }],
+  ])('reads %j', async (file, expected) => {
+    const { load, product } = await startImportingShop()
+    await load(file)
+    expect(product('cap')).toMatchObject(expected)
+  })
+
+  test.each([
+    ['Name,SKU,Preis (CHF)\nCap,C,5', 'the prices are in "CHF"'],
+    ['Name,SKU,Price per 100,Stock\nCap,C,5,1', 'choose the columns of its title and its price'],
+  ])('says why %j adds no product', async (file, reason) => {
+    const { load } = await startImportingShop()
+    expect((await load(file)).rejected).toMatchObject([{ reason: expect.stringContaining(reason) }])
+  })
+
   test('names an option after any chosen column, and lets products use different columns', async () => {
     const { load, product } = await startImportingShop()
     await load('Name,Size,Scent,Price\nSoap,,Rose,3\nSoap,,Pine,3\nMug,,,4\n', '?columns=option2Value=Scent')
@@ -106,6 +134,7 @@ describe('a list that a merchant writes', () => {
 
   test.each([
     [`${head}Cap,C-1,S,,5,1\nCap,C-2,S,,5,1`, 'the variant "S" is also in line 2'],
+    [`${head}Cap,C-1,S,,5,1\nCap,C-2,s,,5,1`, 'the variant "S" is also in line 2'],
     ['Handle,Title,Option1 Name,Option1 Value,Price\ncap,Cap,Size,S,5\ncap,,,S,6', 'also in line 2'],
     [`${head}Cap,C-1,S,Red,5,1\nCap,C-2,M,,5,1`, 'other options than the one in line 2'],
   ])('rejects variants that shoppers could not tell apart: %j', async (file, reason) => {

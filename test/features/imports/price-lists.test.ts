@@ -30,7 +30,7 @@ test('a price list’s line is rejected if no variant or several variants have i
   await load('Handle,Title,SKU,Price\nlid,Lid,TWICE,3\ncork,Cork,TWICE,4\n')
   const { rejected, updated } = await load('SKU,Price\nTWICE,9\nNONE,9\nJAR-S,9\n')
   expect(updated).toBe(1)
-  expect(await load('Item,SKU,Preis\nJar,JAR-S,1\n')).toMatchObject({ status: 400 })
+  expect(await load('Item,SKU,Hinta\nJar,JAR-S,1\n')).toMatchObject({ status: 400 })
   expect(rejected).toEqual([
     { line: 2, reason: expect.stringContaining('several variants') },
     { line: 3, reason: 'no variant has the SKU "NONE"' },

@@ -17,7 +17,7 @@ import type { LogIndex } from '#util/ids.ts'
 import { toProductContext } from '#util/text-contexts.ts'
 import type { DictionaryTable } from './dictionary-table.ts'
 import { editsKind, type Edit } from './entries.ts'
-import { hashText, isMessageContext } from './entry-ids.ts'
+import { hashText, isMessageContext, isValueContext } from './entry-ids.ts'
 import { listProductTexts } from './product-texts.ts'
 import { compareTexts, findReplaced } from './replacements.ts'
 import { isSameText } from './same-text.ts'
@@ -37,9 +37,10 @@ const earlierMax = 10
 /** If a product's options have more values than this, only the first `firstValuesMax` of each are compared. */
 const allValuesMax = 2_500
 const firstValuesMax = 20
-/** How many new categories and tags a command looks up in other products, and in how many of those. */
+/** How many names a command looks up in other products, and in how many of those. A value needs their JSON. */
 const lookupsMax = 4
 const lookupProductsMax = 5_000
+const valueLookupProductsMax = 1_000
 
 /** The texts of a product, a record or a setting, before and after a command. */
 type Change = {
@@ -94,8 +95,10 @@ export class EditRecorder {
   #edits: Edit[] = []
   readonly #dictionaries: DictionaryTable
   readonly #catalog: CatalogRows['products']
-  /** For the running command: whether other products already had a name, by its context and its wording. */
-  readonly #isTaken = new Map<string, boolean>()
+  /** For the running command: whether other products have a name, by its context and its wording. */
+  readonly #lookups = new Map<string, boolean>()
+  /** False below feature level 5, where all voters must store the same edits as 1.0.0 does. */
+  #findsMoves = false
   /** The products that the running command has changed. */
   #products: [before: Product | null, after: Product | null][] = []
 
@@ -119,7 +122,7 @@ export class EditRecorder {
   observe(rows: CatalogRows, command: Command): ReturnType<Observer<CatalogRows>> {
     this.#products = []
     this.#edits = []
-    this.#isTaken.clear()
+    this.#lookups.clear()
     const { body } = command
     const setting = writtenSettings.get(body.kind)
     const written: readonly { kind: string; id: string; previousId?: string | undefined }[] =
@@ -148,6 +151,7 @@ export class EditRecorder {
       // A language without a dictionary still has Souk's own translations, which an edit can outdate.
       if (locales.length === 0 && (records.length === 0 || !rows.records.getHead(settingsKind, 'languages')))
         return
+      this.#findsMoves = rows.supports({ level: 5 })
       const renames = new Map<string, string>()
       observeProductRenames(command, (from, to) => renames.set(to, from))?.(result, index)
       const changes = records.map(({ before, readAfter }) => ({ before, after: readAfter() }))
@@ -192,26 +196,42 @@ export class EditRecorder {
     return [context, ...own].map((one) => this.#dictionaries.toId(source, one))
   }
 
-  /**
-   * Returns whether a product has moved to a category or a tag that others already had, which rewords nothing.
-   * A name that has an edit is no such name, because an import rewords a name in many commands.
-   */
-  #isMove({ context, source }: Original): boolean {
-    if (context !== 'category' && context !== 'tag') return false
+  /** Returns whether a product that the command has not changed has a category, a tag or a value. */
+  #isElsewhere({ context, source }: Original): boolean {
     const key = `${context}/${source}`
-    if (this.#isTaken.has(key) || this.#isTaken.size === lookupsMax) return this.#isTaken.get(key) === true
-    if (this.#dictionaries.getEdit(this.#dictionaries.toId(source, context)) !== null) return false
+    if (this.#lookups.has(key) || this.#lookups.size === lookupsMax) return this.#lookups.get(key) === true
     const changed = this.#products.flatMap(([, after]) => after?.handle ?? [])
-    const isTaken =
-      this.#products.some(([before]) =>
-        (context === 'tag' ? before?.tags : [before?.category])?.includes(source),
-      ) || this.#catalog.hasName(context, source, changed, lookupProductsMax)
-    this.#isTaken.set(key, isTaken)
-    return isTaken
+    const isFound =
+      context === 'category' || context === 'tag'
+        ? this.#catalog.hasName(context, source, changed, lookupProductsMax)
+        : this.#catalog.hasValue(context.slice('option:'.length), source, changed, valueLookupProductsMax)
+    this.#lookups.set(key, isFound)
+    return isFound
+  }
+
+  /**
+   * Returns whether a product has moved from the name `old` to the name `text`, which rewords nothing. That is
+   * so if others already had the new name, or if the product has left the old name to others. An import rewords
+   * a name in many commands, so the latter counts only for a request that changes one product, and a name that
+   * has an edit is never the target of a move.
+   */
+  #isMove(text: Original, old: Original, { actor }: Command): boolean {
+    const { context, source } = text
+    if (context !== 'category' && context !== 'tag' && !isValueContext(context)) return false
+    if (isSameText(old.source, source, 'plain')) return false
+    const hadIt = ([before]: [Product | null, unknown]): boolean =>
+      context === 'tag'
+        ? before?.tags.includes(source) === true
+        : context === 'category' && before?.category === source
+    const isAlone = actor !== undefined && this.#products.length === 1
+    const hasMoved =
+      this.#products.some(hadIt) || this.#isElsewhere(text) || (isAlone && this.#isElsewhere(old))
+    return hasMoved && this.#dictionaries.getEdit(this.#dictionaries.toId(source, context)) === null
   }
 
   /** Adds the edits of one change to `#edits`, and the ids of the edits that it supersedes to `ended`. */
-  #link(change: Change, locales: string[], { body, clusterTimeMs }: Command, ended: string[]): void {
+  #link(change: Change, locales: string[], command: Command, ended: string[]): void {
+    const { body, clusterTimeMs } = command
     const dictionaries = this.#dictionaries
     const { before, after, handles: [oldHandle, product] = [] } = change
     const listEdits = (texts: Original[]): Edit[] =>
@@ -240,7 +260,8 @@ export class EditRecorder {
     const replaced = findReplaced(added, removed)
     const known = new Set(dictionaries.filterKnown(locales, [...replaced.values()]))
     for (const [text, old] of replaced) {
-      if (isMessageContext(text.context) || !known.has(old) || this.#isMove(text)) continue
+      if (isMessageContext(text.context) || !known.has(old)) continue
+      if (product !== undefined && this.#findsMoves && this.#isMove(text, old, command)) continue
       const previousIds = this.#listIds(old, product)
       for (const [at, id] of this.#listIds(text, product).entries()) {
         const { earlier, reformatted } = this.#listEarlier(id, previousIds[at]!, locales)

@@ -199,6 +199,35 @@ describe('a text that other products have', () => {
     expect((await client.get('/admin')).text).not.toContain(warning)
   })
 
+  const material = 'Material (product.metafields.souk.material)'
+  test.each([
+    ['Type', 'category', 'Sweaters', 'missing'],
+    ['Tags', 'tags', 'Sweaters', 'missing'],
+    [material, 'attribute.0.values', 'Sweaters', 'missing'],
+    [material, 'attribute.0.values', 'Kitchen', 'missing'],
+    ['Type', 'category', 'Shirts', 'outdated'],
+    [material, 'attribute.0.values', 'Shirts', 'outdated'],
+  ])('%s: a new %s beside a product with %s is %s', async (column, field, other, state) => {
+    const { app, saveLamp } = await startWithNames(column, other)
+    await saveLamp({ [field]: 'Kitchen' })
+    expect(await readTexts(app, 'q=Kitchen')).toMatchObject([{ state }])
+  })
+
+  test('is not outdated after an option’s value has changed to it', async () => {
+    const { app } = await start()
+    const head = 'Handle,Title,Option1 Name,Option1 Value,Price\n'
+    await load(app, `${head}cap,Cap,Color,Crimson,5\nhat,Hat,Color,Azure,5\n`)
+    await writeTexts(app, [{ source: 'Crimson', translation: 'Cramoisi' }])
+    const variants = [{ options: { Color: 'Azure' }, price: { amount: 500, currency: 'USD' } }]
+    const { status } = await fetchFrom(app, '/api/admin/products/cap', {
+      method: 'PUT',
+      headers: { ...asAdmin, 'if-match': '*' },
+      json: { title: 'Cap', variants },
+    })
+    expect(status).toBe(200)
+    expect(await readTexts(app, 'q=Azure')).toMatchObject([{ state: 'missing' }])
+  })
+
   test('is not kept with the list, if it is a title', async () => {
     const { app, client, saveLamp } = await start()
     await load(app, 'Handle,Title\nshirt,Gift\n')

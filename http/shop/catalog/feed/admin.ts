@@ -19,7 +19,7 @@ import { getBaseUrl } from '#http/shop/catalog/storefront/sitemap.ts'
 import { splitLines } from '#node/shop/catalog/attributes.ts'
 import { audienceSchema, audienceSetting, wordsMax } from './audience.ts'
 import { feedPath } from './feed.ts'
-import { listFeedCurrencies, showsTaxedPrices } from './net-prices.ts'
+import { findExcludedCountry, listFeedCurrencies } from './net-prices.ts'
 import { listRefused } from './problems.ts'
 
 /** Renders the reasons for which Google would reject the whole feed. */
@@ -27,10 +27,19 @@ function warningsHtml(shop: AppContext): Html {
   const { publicUrl, node } = shop
   const { country, pricesIncludeTax, taxRates } = node.quotes.checkoutSettings
   const expectsTax = !expectsNetPrices(country)
-  const isTaxWrong =
-    (pricesIncludeTax && !expectsTax && taxRates.some(({ rate }) => rate !== '0')) ||
-    showsTaxedPrices(shop, node.currency.get().code)
   const offered = listFeedCurrencies(shop)
+  const own = node.currency.get().code
+  const hasFeed = offered.includes(own)
+  const isTaxWrong = hasFeed && pricesIncludeTax && !expectsTax && taxRates.some(({ rate }) => rate !== '0')
+  const excluded = hasFeed && findExcludedCountry(shop, own)
+  const exclusion =
+    excluded &&
+    warningNotice(
+      t(
+        'Your pages show prices with tax, which Google forbids in the US and Canada. So the feed in {currency} excludes the country {country} from Shopping ads. Don’t choose that country in Merchant Center.',
+        { currency: own, country: excluded },
+      ),
+    )
   const withheld = node.currency
     .listOffered()
     .filter((code) => !offered.includes(code))
@@ -46,7 +55,7 @@ function warningsHtml(shop: AppContext): Html {
   const urlWarning = t(
     'Google needs your shop’s public address. Start the servers with --public-url, so that the feed and its links have it.',
   )
-  return html`${publicUrl === null && warningNotice(urlWarning)}${isTaxWrong && warningNotice(taxWarning)}${withheld}`
+  return html`${publicUrl === null && warningNotice(urlWarning)}${isTaxWrong && warningNotice(taxWarning)}${exclusion}${withheld}`
 }
 
 const querySchema = z.object({ after: z.string().max(255).default('') })
@@ -118,10 +127,10 @@ async function feedView(visit: AdminVisit): Promise<View> {
     <ol>
       ${steps.map((step) => html`<li>${step}</li>`)}
     </ol>
-    <a role="button" class="secondary outline" href="${feedPath}" download>${t('Download feed')}</a>`
+    ${codes.includes(shop.node.currency.get().code) && html`<a role="button" class="secondary outline" href="${feedPath}" download>${t('Download feed')}</a>`}`
   const body = html`${settingsHead(shop, '/admin/feed')}
     <div class="settings">
-      ${warningsHtml(shop)} ${section('Google Merchant Center', instructions)}
+      ${warningsHtml(shop)} ${codes.length > 0 && section('Google Merchant Center', instructions)}
       ${section(t('What Google needs'), itemList(needs))} ${refused.content}
     </div>`
   return { title: t('Product feed'), body }

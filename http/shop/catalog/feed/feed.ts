@@ -55,7 +55,7 @@ async function* readPlainFeed(shop: AppContext): AsyncGenerator<Uint8Array> {
 
 function respond(base: AppContext, context: Context): Response {
   const shop = inQueryCurrency(base, context)
-  if (shop.currencyCode !== undefined && !listFeedCurrencies(shop).includes(shop.currencyCode))
+  if (!listFeedCurrencies(shop).includes(shop.currencyCode ?? shop.node.currency.get().code))
     throw notFound('this currency has no feed, because its prices include tax')
   const isCompressed = acceptsEncoding(readHeader(context, 'accept-encoding') ?? '', 'gzip')
   const parts = isCompressed ? joinGzip(readFeed(shop)) : readPlainFeed(shop)

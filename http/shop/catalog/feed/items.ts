@@ -28,6 +28,7 @@ import type { OutOfStock } from '#node/shop/stock/stock.ts'
 import type { Money } from '#util/money.ts'
 import { toProductContext, toValueContext } from '#util/text-contexts.ts'
 import { createAudienceFinder } from './audience.ts'
+import { findExcludedCountry } from './net-prices.ts'
 
 /** Google's limits, in characters. */
 const lengthsMax: Readonly<Record<string, number>> = {
@@ -208,6 +209,7 @@ export function* renderItems(
     attribute('brand', vendor),
     attribute('product_type', i18n.translate(category, 'category')),
     attribute('condition', 'new'),
+    attribute('shopping_ads_excluded_country', findExcludedCountry(shop, getCurrency(shop).code) ?? ''),
     // 53 is Google's category "Gift Cards & Certificates".
     attribute('google_product_category', product.isGiftCard ? '53' : ''),
   ].join('')

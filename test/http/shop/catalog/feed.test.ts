@@ -281,12 +281,29 @@ test.each(['gzip', 'identity'])(
   },
 )
 
-test('the admin’s feed page shows the feed’s URL, and warns if Google would reject prices that include tax', async () => {
+test('the admin’s feed page shows the feed’s URL, and offers no feed whose prices Google would reject for their tax', async () => {
   const { app } = await stockedShop({ http: { publicUrl: 'https://shop.example' } })
   const clerk = await AdminClient.at(app)
   await configure(app.node)
   expect((await clerk.get('/admin/feed')).text).toContain(`https://shop.example${path}`)
   expect((await clerk.get('/admin/feed')).text).not.toContain('Google requires')
   await configure(app.node, { pricesIncludeTax: true })
-  expect((await clerk.get('/admin/feed')).text).toContain('Your prices include tax.')
+  expect((await clerk.get('/admin/feed')).text).toContain('There is no feed in USD.')
+  expect((await fetchFrom(app, path)).status).toBe(404)
+})
+
+test('a feed in USD that serves the shop’s own country excludes the US while its prices include tax', async () => {
+  const { app } = await stockedShop()
+  const excludes = async (deductsHomeTax: boolean) => {
+    const taxRates = [taxRate('EC', '15'), taxRate('US', '0', { deductsHomeTax })]
+    await configure(app.node, {
+      country: 'EC',
+      region: null,
+      pricesIncludeTax: true,
+      shippingRates: [],
+      taxRates,
+    })
+    return (await fetchFrom(app, path)).text.includes('<g:shopping_ads_excluded_country>US<')
+  }
+  expect([await excludes(false), await excludes(true)]).toEqual([false, true])
 })

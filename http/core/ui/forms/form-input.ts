@@ -1,7 +1,9 @@
 /** Reads the inputs of forms that edit stored data. */
 
+import { t } from '#http/core/ui/i18n/admin.ts'
 import { ascending } from '#util/comparators.ts'
-import type { FormValues } from './fields.ts'
+import { truncate } from '#util/unicode.ts'
+import type { Errors, FormValues } from './fields.ts'
 import { readTypedPosition } from './numbers.ts'
 
 /**
@@ -21,9 +23,19 @@ export function readTrimmed(typed: Partial<FormValues>, name: string): string {
   return typed[name]?.trim() ?? ''
 }
 
+/** Returns an error for each input that `pattern` names, and that has a text which is no position. */
+export function checkPositions(form: FormValues, pattern: RegExp): Errors {
+  const unreadable = Object.keys(form).filter(
+    (name) => pattern.test(name) && readTrimmed(form, name) !== '' && readTypedPosition(form[name]) === null,
+  )
+  const describe = (text: string): string =>
+    t('“{text}” is not a position. Enter a whole number from 1.', { text: truncate(text, 20) })
+  return Object.fromEntries(unreadable.map((name) => [name, describe(readTrimmed(form, name))]))
+}
+
 /**
  * Reorders items by the 1-based positions that the user typed for them. An item without a valid position
- * keeps its current one.
+ * keeps its current one, so refuse the form with `checkPositions`.
  */
 export function moveToPositions<Item>(
   items: readonly Item[],

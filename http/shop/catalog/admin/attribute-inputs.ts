@@ -12,7 +12,7 @@ import {
   type Field,
   type FormValues,
 } from '#http/core/ui/forms/fields.ts'
-import { moveToPositions, readTrimmed } from '#http/core/ui/forms/form-input.ts'
+import { checkPositions, moveToPositions, readTrimmed } from '#http/core/ui/forms/form-input.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import {
@@ -50,6 +50,11 @@ export function readAttributes(form: FormValues): Attribute[] {
   return moveToPositions(rows, (row) => read(row, 'position'))
     .filter(({ values, isTyped }) => values.length > 0 || isTyped)
     .map(({ name, values }) => ({ name, values }))
+}
+
+/** Returns why the position of an attribute can't be read, or undefined if all can. */
+export function describePositionError(form: FormValues): string | undefined {
+  return Object.values(checkPositions(form, /^attribute\.\d+\.position$/))[0]
 }
 
 /** Returns why attributes are invalid, in the admin's language, or undefined if they are valid. */

@@ -21,6 +21,7 @@ import { vendorRecords } from '#node/shop/catalog/vendors.ts'
 import {
   attributeInputs,
   describeAttributeError,
+  describePositionError,
   formatAttributes,
   readAttributes,
 } from './attribute-inputs.ts'
@@ -89,7 +90,7 @@ export const vendorPages = recordPages(vendorRecords, {
       format: formatAttributes,
       parse(typed) {
         const attributes = readAttributes(typed)
-        const error = describeAttributeError(attributes)
+        const error = describePositionError(typed) ?? describeAttributeError(attributes)
         return error === undefined ? attributes : new Invalid(error)
       },
       render: ({ typed, errors }, name) => attributeInputs(shop, readAttributes(typed), errors?.[name]),

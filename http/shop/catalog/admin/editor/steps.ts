@@ -4,11 +4,13 @@
  */
 
 import type { Errors, FormValues } from '#http/core/ui/forms/fields.ts'
-import { readTrimmed } from '#http/core/ui/forms/form-input.ts'
+import { checkPositions, readTrimmed } from '#http/core/ui/forms/form-input.ts'
 import { readTypedAmount, type AmountFormat } from '#http/core/ui/forms/numbers.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
+import { describePositionError } from '#http/shop/catalog/admin/attribute-inputs.ts'
 import { parseTaxClassChoice } from '#http/shop/catalog/admin/tax-classes.ts'
 import { variantsMax } from '#node/shop/catalog/variant.ts'
+import { omitUndefined } from '#util/id-schemas.ts'
 import { truncate } from '#util/unicode.ts'
 import { blankVariant, type Draft } from './draft.ts'
 import {
@@ -66,6 +68,18 @@ function applyVariantButton(draft: Draft, step: string): Draft {
   return showVariant({ ...draft, variants: [...variants, added] }, variants.length)
 }
 
+/**
+ * Returns the errors of positions that can't be read. Each is shown above its list, because the readable
+ * positions have already moved the rows.
+ */
+function findPositionErrors(form: FormValues): Errors {
+  return omitUndefined({
+    variants: Object.values(checkPositions(form, /^position\.\d+$/))[0],
+    images: Object.values(checkPositions(form, /^picture\.\d+\.place$/))[0],
+    attributes: describePositionError(form),
+  })
+}
+
 function describeCounts(added: number, removed: number, changed: number): string {
   const sentences = [
     added !== 0 && t('{added, plural, one {# variant} other {# variants}} added.', { added }),
@@ -86,6 +100,8 @@ export function applySteps(submitted: Draft, form: FormValues, currency: AmountF
   const amount = price === '' ? 0 : readTypedAmount(price, currency)
   const failed = (errors: Errors) => ({ draft: submitted, errors, summary: '', needsReview: true })
   if (typeof amount === 'string') return failed({ 'all.price': amount })
+  const misplaced = findPositionErrors(form)
+  if (Object.keys(misplaced).length > 0) return failed(misplaced)
   const changed = editMatching(submitted, form, price)
   const edited = applyOptionEdits(applyOptionButton(changed ?? submitted, step), currency.locale)
   if ('errors' in edited) {

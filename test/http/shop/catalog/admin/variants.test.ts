@@ -124,6 +124,18 @@ test('saving an unedited product form changes nothing, even after pressing "Upda
   )
 })
 
+test.each([
+  ['position.2', '0'],
+  ['position.2', '-1'],
+  ['picture.0.place', '1.5'],
+  ['attribute.0.position', 'last'],
+])('the unreadable %s "%s" is named, and nothing is saved', async (name, typed) => {
+  const { open, read } = await setUp()
+  const page = await (await open()).submit({ title: 'Shirt', [name]: typed })
+  expect(page.text).toContain(`“${typed}” is not a position.`)
+  expect(read().title).toBe('Tee')
+})
+
 test('variants keep their ids when options or values are renamed or moved, and when their SKU or position changes', async () => {
   const { open, read, list, ids } = await setUp()
   const renamed = { 'option.0': 'Colour', 'choice.0.0': 'Orange', 'choice.1.0': 'M', 'choice.1.1': 'S' }

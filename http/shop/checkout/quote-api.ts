@@ -78,7 +78,9 @@ const quoteResponse = responseObject('Quote', {
   labels: z
     .record(z.string(), z.string())
     .optional()
-    .describe('With `language`: the translations of the shipping options’ names and pickup instructions'),
+    .describe(
+      'With `language`: the translations of the shipping options’ names, pickup instructions and surcharges',
+    ),
 })
 
 const countriesResponse = responseObject('ShippingCountries', {
@@ -112,9 +114,10 @@ export const quoteRoutes = [
       const currency = getCurrency(shop)
       const { shippingOptions, discountRefusal } = quoted
       // Leave the names as they are, because the order sends one of them back.
-      const texts = shippingOptions.flatMap(({ name, pickup }) =>
-        pickup ? [name, pickup.instructions] : name,
-      )
+      const texts = [
+        ...shippingOptions.flatMap(({ name, pickup }) => (pickup ? [name, pickup.instructions] : name)),
+        ...(quoted.quote.surcharges ?? []).map(({ name }) => name),
+      ]
       return {
         ...serializeCartQuote(quoted, currency),
         shippingOptions: shippingOptions.map((option) => serializeShippingOption(option, currency)),

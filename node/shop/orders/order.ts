@@ -5,7 +5,14 @@ import { variantReferenceShape } from '#node/shop/catalog/variant.ts'
 import { sellingCurrencySchema } from '#node/shop/currency/conversion.ts'
 import { discountRefusalSchema } from '#node/shop/discounts/discount.ts'
 import { shortageSchema } from '#node/shop/stock/stock.ts'
-import { orderIdSchema, requestLocaleSchema, tagSchema, text, userIdSchema } from '#util/id-schemas.ts'
+import {
+  orderIdSchema,
+  requestLocaleSchema,
+  tagSchema,
+  text,
+  userIdSchema,
+  variantIdSchema,
+} from '#util/id-schemas.ts'
 import { metadataSchema } from '#util/metadata.ts'
 import { currencySchema } from '#util/money.ts'
 import { entrySchema } from './ledger/entry.ts'
@@ -194,6 +201,8 @@ export const orderRecordSchema = z.object({
   shortages: z.array(shortageSchema).optional(),
   /** For `discount-invalid`. */
   discountRefusal: discountRefusalSchema.optional(),
+  /** For `not-shippable`: the variants that their shipping classes keep from the method or the address. */
+  unshippable: z.array(variantIdSchema).optional(),
   /** For `unpaid-limit`. */
   unpaidLimit: unpaidLimitSchema.optional(),
   /**

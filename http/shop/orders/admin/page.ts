@@ -271,9 +271,13 @@ function findNextStep(
   return isMoneyDue && canChange(staff, 'paid') ? 'payment' : canShip ? 'shipment' : null
 }
 
-function refusalNotice({ reason }: OrderRecord): Html | '' {
+function refusalNotice({ reason, unshippable, lines }: OrderRecord): Html | '' {
   if (reason === undefined) return ''
-  return quietNotice(`${t(refusalMessages[reason])} ${t('The items are back in the cart.')}`)
+  const items = unshippable?.map((id) => lines.find(({ variant }) => variant === id)?.title).join(', ')
+  const why = items
+    ? t('The shipping classes of these items had no route for the order: {items}.', { items })
+    : t(refusalMessages[reason])
+  return quietNotice(`${why} ${t('The items are back in the cart.')}`)
 }
 
 function erasureNotice({ erasure }: OrderRecord): Html | '' {

@@ -26,12 +26,8 @@ import { translateOrder } from '#http/shop/orders/language.ts'
 import { isLinkable } from '#http/shop/orders/order-links.ts'
 import { mayHaveCards } from '#http/shop/orders/payment/gift-cards.ts'
 import { loadDueRefund } from '#http/shop/orders/payment/refund-parts.ts'
-import {
-  explainExpiry,
-  formatCredited,
-  listRefusalDetails,
-  describeDelay,
-} from '#http/shop/orders/storefront/components.ts'
+import { explainExpiry, formatCredited, describeDelay } from '#http/shop/orders/storefront/components.ts'
+import { listRefusalDetails } from '#http/shop/orders/storefront/refusal.ts'
 import type { ShopEvent } from '#node/api.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { getAmountToPay, isWithdrawn } from '#node/shop/orders/ledger/due.ts'

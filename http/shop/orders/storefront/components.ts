@@ -24,14 +24,12 @@ import { privateThumbnail } from '#http/core/ui/image.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { buyerLines, hasBuyerDetails, recipientLines, vatIdWarning } from '#http/shop/addresses/billing.ts'
 import { metadataHtml } from '#http/shop/carts/metadata.ts'
-import { itemTitle } from '#http/shop/carts/storefront/components.ts'
 import { formatRelease } from '#http/shop/catalog/backorders.ts'
 import { deliveryText } from '#http/shop/catalog/storefront/delivery.ts'
 import { translateOrder, withSoldTexts } from '#http/shop/orders/language.ts'
 import { nameTenders } from '#http/shop/orders/payment/brands.ts'
 import { listCardRows } from '#http/shop/orders/payment/gift-cards.ts'
 import { listRefundRows } from '#http/shop/orders/payment/refund-parts.ts'
-import { discountRefusalText } from '#http/shop/quotes/codes.ts'
 import { toFact, totalsHtml } from '#http/shop/quotes/totals.ts'
 import { withCustomerTitles } from '#node/shop/orders/customer-texts.ts'
 import { sumCredits } from '#node/shop/orders/ledger/credits.ts'
@@ -63,7 +61,7 @@ import {
 } from '#node/shop/orders/shipments/fulfillment.ts'
 import { listUnsentGifts, omitGifts } from '#node/shop/orders/shipments/gifts.ts'
 import { hasShipment, listShipments, sumByLine, toLineUnits } from '#node/shop/orders/shipments/shipments.ts'
-import { shortageText, unpaidLimitText } from './explanations.ts'
+import { listRefusalDetails } from './refusal.ts'
 import { shipmentsHtml } from './shipments.ts'
 
 function nameShipped(order: OrderRecord) {
@@ -126,18 +124,6 @@ export function statusBadge(i18n: I18n, order: OrderRecord): Html {
     : 'partially-shipped'
   const label = i18n.t(`order.${isExpired(order) ? 'expired' : isPartiallyShipped(order) ? part : name}`)
   return badge(label, order.status)
-}
-
-/** Returns what is known about a refusal besides its reason, such as the items that sold out. */
-export function listRefusalDetails(i18n: I18n, order: OrderRecord): string[] {
-  const { shortages = [], discountRefusal, unpaidLimit, newTotal, lines, currency } = order
-  if (discountRefusal !== undefined) return [discountRefusalText(i18n, discountRefusal, currency)]
-  if (unpaidLimit !== undefined) return [unpaidLimitText(i18n, unpaidLimit)]
-  if (newTotal !== undefined) return [i18n.t('order.newTotal', { total: i18n.money(newTotal, currency) })]
-  const titled = new Map(lines.map((line) => [line.variant, line]))
-  return shortages
-    .filter(({ available, requested }) => (available ?? 0) < requested)
-    .map((shortage) => shortageText(i18n, itemTitle(i18n, titled.get(shortage.variant)), shortage))
 }
 
 /**

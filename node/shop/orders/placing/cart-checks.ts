@@ -20,7 +20,14 @@ type PriceChange = NonNullable<OrderRecord['changes']>[number]
 export type Refusal = Required<Pick<OrderRecord, 'reason'>> &
   Pick<
     OrderRecord,
-    'changes' | 'soldTo' | 'soldTags' | 'shortages' | 'discountRefusal' | 'newTotal' | 'unpaidLimit'
+    | 'changes'
+    | 'soldTo'
+    | 'soldTags'
+    | 'shortages'
+    | 'discountRefusal'
+    | 'newTotal'
+    | 'unpaidLimit'
+    | 'unshippable'
   >
 
 /** Refuses an order request (intent) if another order has already bought any of its cart entries. */

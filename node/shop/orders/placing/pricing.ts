@@ -91,10 +91,13 @@ export function price(tables: OrderRows, intent: OrderIntent, at: string, today:
     return (shown ?? subtotal) === subtotal
       ? { total: subtotal }
       : { reason: 'total-changed', newTotal: subtotal }
-  const { quote, shippingProblem } = best
+  const { quote, shippingProblem, blockage } = best
   const discount = quote.discountCode === null ? undefined : found
   const { total } = quote
-  if (shippingProblem !== null) return { reason: 'not-shippable' }
+  if (shippingProblem !== null) {
+    const blocked = new Set(blockage?.lines.flatMap((line) => lines[line]?.variant ?? []))
+    return { reason: 'not-shippable', ...(blocked.size > 0 && { unshippable: [...blocked] }) }
+  }
   if (total > orderTotalMax) return { reason: 'too-large' }
   return (shown ?? total) === total
     ? { total, quote, discount }

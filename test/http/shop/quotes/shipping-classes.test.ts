@@ -1,9 +1,11 @@
 /** An item with a class travels only where its class says, and its surcharge is never free. */
 
 import { describe, expect, test } from 'vitest'
+import { putLanguages, writeTexts } from '#test/features/languages/translator.ts'
 import { putCode, shippingRate } from '#test/fixtures/checkout.ts'
-import type { Json } from '#test/fixtures/shop.ts'
+import { fetchFrom, guest, type Json } from '#test/fixtures/shop.ts'
 import { Shopper } from '#test/fixtures/shopper.ts'
+import { AdminClient } from '#test/http/admin-client.ts'
 import { eur, put, warsaw } from '#test/http/shop/currency/german-shop.ts'
 import type { Sku } from '#util/ids.ts'
 import { berlin, bulky, costs, gas, openPaddleShop, rates, route, toText, zurich } from './paddle-shop.ts'
@@ -103,6 +105,18 @@ describe('a refusal', () => {
       shipping: null,
       shippingRefusal: { reason: 'no-rate', items: [{ sku: 'gas' }] },
     })
+  })
+
+  test('is stored with its items, which the order’s pages name', async () => {
+    const { app, admin } = await openPaddleShop()
+    const { token } = await guest(app)
+    for (const sku of ['jacket', 'gas'])
+      await fetchFrom(app, '/api/cart/items', { token, json: { sku, quantity: 1 } })
+    const json = { hash: '*', contact: zurich }
+    await fetchFrom(app, '/api/orders', { token, json, headers: { 'idempotency-key': 'late' } })
+    const path = `/orders/${String((await admin('GET', '/orders?status=refused')).json['items']![0]!['id'])}`
+    expect((await fetchFrom(app, path, { token })).text).toContain('These items are affected: gas.')
+    expect((await (await AdminClient.at(app)).get(`/admin${path}`)).text).toContain('for the order: gas.')
   })
 
   test('says which items must be ordered separately', async () => {
@@ -228,6 +242,19 @@ describe('a program', () => {
 })
 
 describe('the pages', () => {
+  test('and the quote name a class in the shopper’s language', async () => {
+    const { app, read } = await openPaddleShop()
+    await putLanguages(app, ['fr', true])
+    await writeTexts(app, [{ source: 'Bulky', translation: 'Encombrant' }])
+    const { token } = await guest(app)
+    await fetchFrom(app, '/api/cart/items', { token, json: { sku: 'paddle', quantity: 1 } })
+    const { json } = await fetchFrom(app, '/api/cart/quote?language=fr', { token, json: {} })
+    expect(json['labels']).toMatchObject({ Bulky: 'Encombrant' })
+    expect(await read('/fr/products/paddle')).toContain('Encombrant')
+    for (const path of ['/fr/cart', '/fr/checkout'])
+      expect((await fetchFrom(app, path, { token })).text).toContain('Encombrant')
+  })
+
   test('of a product state its surcharge and its limits, follow the setting, and promise no free shipping', async () => {
     const { app, read, setClasses } = await openPaddleShop()
     await putCode(app.node, 'AUTO', { ...freeShipping, isAutomatic: true, title: 'Free shipping week' })

@@ -134,13 +134,12 @@ export class ProductTable extends Table {
 
   /** Like `hasName`, for a value of the option or the attribute `name`. It reads the products' JSON. */
   hasValue(name: string, value: string, except: readonly string[], countMax: number): boolean {
-    const isIn = (list: string): string => `EXISTS (SELECT 1
-      FROM json_each(products.json, '$.${list}') AS owner, json_each(owner.value, '$.values') AS one
-      WHERE owner.value ->> 'name' = ? COLLATE NOCASE AND one.value = ?)`
     const sql = `SELECT 1 FROM products WHERE id > (SELECT max(id) FROM products) - ?
       AND handle NOT IN (SELECT value FROM json_each(?)) AND instr(products.json, json_quote(?)) > 0
-      AND (${isIn('options')} OR ${isIn('attributes')})`
-    return this.connection.exists(sql, countMax, JSON.stringify(except), value, name, value, name, value)
+      AND EXISTS (SELECT 1 FROM json_each(json_extract(products.json, '$.options', '$.attributes')) AS list,
+        json_each(list.value) AS owner, json_each(owner.value, '$.values') AS one
+        WHERE owner.value ->> 'name' = ? COLLATE NOCASE AND one.value = ?)`
+    return this.connection.exists(sql, countMax, JSON.stringify(except), value, name, value)
   }
 
   /** Returns the size of the stored JSON without reading it, or 0 if there is no such product. */

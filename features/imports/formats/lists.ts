@@ -206,3 +206,16 @@ export function checkRepeatedOptions(variants: readonly FileVariant[], before: P
       )
   }
 }
+
+/** Returns a function that warns if a list adds several products with the same title. Call it for each product. */
+export function createTitleCheck(): (reading: Reading, rows: Rows) => void {
+  const firstLines = new Map<string, number>()
+  return ({ columns, values }, [row]) => {
+    const title = row.text(columns.title)?.slice(0, 500).toLowerCase()
+    if (!title || row.isFilled(columns.handle) || firstLines.getOrInsert(title, row.line) === row.line) return
+    values.warn(
+      'assumption',
+      'Rows with the same name and without an option value became separate products. To make them variants, choose the column that tells them apart as the value of an option.',
+    )
+  }
+}

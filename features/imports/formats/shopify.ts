@@ -19,7 +19,7 @@ import { tryParseJson } from '#util/json.ts'
 import { nested, withValues } from '#util/message.ts'
 import { metadataPatchSchema } from '#util/metadata.ts'
 import type { CsvFormat, FileProduct, Rows } from './format.ts'
-import { checkRepeatedOptions, findMeaning } from './lists.ts'
+import { checkRepeatedOptions, createTitleCheck, findMeaning } from './lists.ts'
 import { readMetafields, toFeedMetadata, toWords } from './metafields.ts'
 import { checkOptionNames, readCategoryPath } from './names.ts'
 import { findShopifyColumns, shopifyTitles, type ShopifyColumns, type Reading } from './shopify-columns.ts'
@@ -455,6 +455,7 @@ export const shopify: CsvFormat = (header, context) => {
   )
   const keepsTexts = !isShopify && columns.sku !== undefined && hasVariantValues
   const chosen = context.chosenFields ?? []
+  const checkTitle = createTitleCheck()
   const shelves = {
     meaning: isOwnExport(columns) ? 'available' : findMeaning(header, columns.quantity),
   } as const
@@ -466,6 +467,7 @@ export const shopify: CsvFormat = (header, context) => {
       const reading = { columns, values }
       const given = readProduct(reading, rows, before)
       const product = fitToList(reading, rows, given, { before, keepsTexts, chosen })
+      if (before === null && !isShopify) checkTitle(reading, rows)
       if (!isOwnExport(columns)) checkRepeatedOptions(product.variants, before)
       return { ...product, shelves }
     },

@@ -115,6 +115,12 @@ describe('a list that a merchant writes', () => {
     expect((await load(file)).rejected).toMatchObject([{ reason: expect.stringContaining(reason) }])
   })
 
+  test('warns of rows with one name that become several products', async () => {
+    const { load } = await startImportingShop()
+    const report = await load('Name,Material,Price\nRing,Gold,100\nRing,Silver,50\nMug,Clay,5\n')
+    expect(listWarnings(report)).toMatch(/became separate products.* ring-2$/)
+  })
+
   test('names an option after any chosen column, and lets products use different columns', async () => {
     const { load, product } = await startImportingShop()
     await load('Name,Size,Scent,Price\nSoap,,Rose,3\nSoap,,Pine,3\nMug,,,4\n', '?columns=option2Value=Scent')

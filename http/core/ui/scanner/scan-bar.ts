@@ -41,7 +41,7 @@ export function quietScanBar(unused: string, refusal?: string): Html {
       aria-label="${t('Scan or type a code')}"
       autocomplete="off"
     />
-    <p id="scan-status" class="${refusal && 'notice refused'}" role="alert" data-unused="${unused}">
+    <p id="scan-status" class="${refusal && 'notice refused'}" aria-live="assertive" data-unused="${unused}">
       ${refusal}
     </p>
   </div>`

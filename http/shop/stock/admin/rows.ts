@@ -170,7 +170,8 @@ function withConflict(row: StockRow, quantity: number | null): StockRow {
           })
   return {
     ...row,
-    item: { ...row.item, level },
+    // An order may have caused the conflict, so the committed units that staff saw may be wrong too.
+    item: { ...row.item, level, committed: undefined },
     error: `${change} ${t('Check your number, and save again.')}`,
   }
 }

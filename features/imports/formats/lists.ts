@@ -20,19 +20,13 @@ export const listTitles = {
   title: ['Product', 'Item', 'Artikel', 'Artikelname', 'Produkt', 'Produktname', 'Bezeichnung', 'Titel'],
   sku: ['Article number', 'Artikelnummer', 'Artikelnr.', 'Art.-Nr.'],
   price: ['Selling price', 'Preis', 'Verkaufspreis'],
-  quantity: [
-    'In stock',
-    'Inventory',
-    'Stock level',
-    'Stock quantity',
-    'Bestand',
-    'Lagerbestand',
-    'Lager',
-    'Anzahl',
-  ],
+  quantity: ['In stock', 'Inventory', 'Stock level', 'Stock quantity', 'Bestand', 'Lagerbestand', 'Anzahl'],
   description: ['Beschreibung'],
   published: ['Active', 'Aktiv'],
 } as const
+
+/** A weight's title, with nothing but a unit beside it. `Weight limit (kg)` is none. */
+const weightTitle = /^(?:weight|gewicht)(?: ?[([][^()[\]]+[)\]]| in \S+| \S{1,3})?$/i
 
 /** The usual title of each of those columns. It is none by which Shopify's own files are recognized. */
 const usualTitles: Record<keyof typeof listTitles, string> = {
@@ -54,9 +48,10 @@ function toUsualNames(given: Header): string[] {
     if (at !== undefined && !names[at]!.endsWith('?')) names[at] = usualTitles[field]
   }
   if (header.has(shopifyTitles.grams, 'Variant Weight')) return names
-  const weight = names.findIndex((name) => /^(?:weight|gewicht)\b(?!.*\bunit)/i.test(name))
-  if (weight !== -1 && (header.findUnit(weight) !== undefined || header.has('Weight unit')))
-    names[weight] = 'Variant Weight'
+  const weight = names.findIndex((name) => weightTitle.test(name))
+  if (weight === -1) return names
+  if (header.findUnit(weight) !== undefined) names[weight] = 'Variant Grams'
+  else if (header.has('Weight unit')) names[weight] = 'Variant Weight'
   return names
 }
 

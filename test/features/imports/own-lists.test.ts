@@ -99,6 +99,7 @@ describe('a list that a merchant writes', () => {
   test.each([
     ['Name,Price,Active\nCap,5,no', { status: 'draft' }],
     ['Name,Price,Gewicht (kg)\nCap,5,1.5', { variants: [{ weightGrams: 1_500 }] }],
+    ['Name,Price,Weight limit (kg)\nCap,5,100', { variants: [{ weightGrams: null }] }],
     ['Name,Price,Weight in kg\nCap,5,2', { variants: [{ weightGrams: 2_000 }] }],
     ['Name,Price,Weight,Weight unit\nCap,5,2,kg', { variants: [{ weightGrams: 2_000 }] }],
   ])('reads %j', async (file, expected) => {

@@ -9,7 +9,7 @@ import { directory, sh, startDaemon } from './shell.ts'
 import { launchTrustingBrowser } from './shoppers.ts'
 
 /** A visitor who has no page after this time is lost. */
-export const patienceMs = 15_000
+const patienceMs = 15_000
 
 /** Opens a URL as a new visitor. Returns how long the page took, or null if the visitor is lost. */
 export type Visit = (url: string) => Promise<number | null>

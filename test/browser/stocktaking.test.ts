@@ -71,6 +71,65 @@ describe('the stock pages', needs(chromium), () => {
     await order(app, 'JACKET', 3)
   })
 
+  test('take the scans of a slow scanner in any field, with Enter or Tab', { timeout: 60_000 }, async () => {
+    const { page } = await shop.visit()
+    const scanSlowly = async (code: string, end: string): Promise<void> => {
+      await page.keyboard.type(code, { delay: 50 })
+      await page.keyboard.press(end)
+    }
+    await logInToAdmin(page)
+    await page.goto('/admin/stock/receive')
+    await scanSlowly('CAP', 'Tab')
+    await expectStatus(page, '1 × Cap')
+    for (const [code, end, status] of [
+      [jacketBarcode, 'Tab', '1 × Jacket'],
+      ['CAP', 'Enter', '2 × Cap'],
+    ] as const) {
+      await page.getByLabel('Quantity: Cap').focus()
+      await scanSlowly(code, end)
+      await expectStatus(page, status)
+    }
+    await page.focus('[name=reference]')
+    await scan(page, 'LS-2027-0001')
+    await expectStatus(page, 'is now the number of the delivery note')
+    await page.focus('[name=reference]')
+    await scanSlowly(jacketBarcode, 'Enter')
+    await expectStatus(page, '2 × Jacket')
+    expect(await page.inputValue('[name=reference]')).toBe('LS-2027-0001')
+  })
+
+  test.for([
+    ['receive', '1'],
+    ['count', '3'],
+  ] as const)(
+    '%s keeps only what another tab has scanned since the review',
+    { timeout: 60_000 },
+    async ([kind, units]) => {
+      const { page } = await shop.visit()
+      await logInToAdmin(page)
+      const tab = await page.context().newPage()
+      for (const one of [tab, page]) await one.goto(`/admin/stock/${kind}?store=hamburg`)
+      if (kind === 'receive') await page.fill('[name=reference]', 'LS-tabs')
+      await scan(page, 'JACKET')
+      await scan(page, 'CAP', 2)
+      await expectStatus(page, '2 × Cap')
+      await Promise.all([page.waitForEvent('load'), page.click('.confirm button')])
+      await scan(tab, 'CAP')
+      await expectStatus(tab, '3 × Cap')
+      await page.click('.confirm button')
+      await page.getByText('They are still in your list').waitFor()
+      await page.reload()
+      await page.goto(`/admin/stock/${kind}?store=hamburg`)
+      expect(await page.locator('.scanned li').count()).toBe(1)
+      expect(await page.getByLabel('Quantity: Cap').inputValue()).toBe(units)
+      if (kind === 'receive') await page.fill('[name=reference]', 'LS-rest')
+      await Promise.all([page.waitForEvent('load'), page.click('.confirm button')])
+      await page.click('.confirm button')
+      await page.getByText('Saved.').first().waitFor()
+      expect(await readQuantity(shop.app, 'CAP', 'hamburg')).toBe(3)
+    },
+  )
+
   test.for([
     [1_280, 'en'],
     [390, 'de'],

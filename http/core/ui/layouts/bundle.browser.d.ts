@@ -16,6 +16,7 @@ declare const endWrite: typeof import('./choices.js').endWrite
 
 declare const dropSymbology: typeof import('#util/barcodes.js').dropSymbology
 declare const groupSeparator: typeof import('#util/barcodes.js').groupSeparator
+declare const hasCheckDigit: typeof import('#util/barcodes.js').hasCheckDigit
 declare const normalizeBarcode: typeof import('#util/barcodes.js').normalizeBarcode
 declare const handleScans: typeof import('../scanner/scanner.js').handleScans
 declare const handleSlips: typeof import('../scanner/scanner.js').handleSlips

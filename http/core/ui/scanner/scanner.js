@@ -8,6 +8,7 @@
  * @typedef {object} Scan
  * @property {string} code
  * @property {string | undefined} other The code in the other keyboard layout, if a sign or a digit differs there.
+ * @property {HTMLInputElement} [field] The field that the scan was taken out of, unless it is the scan field.
  *
  * @typedef {object} ScanHandler
  * @property {(scan: Scan) => void} use Uses a scan, or refuses it with `reportScan`.
@@ -28,6 +29,8 @@ const scanPauseMs = 300
 const scanGapMs = 40
 /** A shorter text that was typed slowly is no scan, even if it is a known code. It may be a quantity. */
 const slowScanLengthMin = 4
+/** The length of the shortest barcode on goods. Nobody types a quantity that long. */
+const barcodeLengthMin = 8
 const scanKeysMax = 1_000
 const scanLayoutKey = 'souk-scanner'
 
@@ -160,12 +163,14 @@ function readScanField(keys, value) {
  * Returns the keys of a scan that has ended in another field than the scan field, if there is one.
  * @param {readonly ScanKey[]} keys
  * @param {number} endMs
+ * @param {HTMLInputElement} field
  */
-function findStrayScan(keys, endMs) {
+function findStrayScan(keys, endMs, field) {
   const { run, isFast } = findRun(keys, endMs)
   const isKnown = [joinTyped(run), joinUsTyped(run)].some((code) => scanHandler.isKnown?.(code))
   if (isKnown && (isFast || run.length >= slowScanLengthMin)) return run
-  return findSlipKeys(keys) ?? (isFast ? run : undefined)
+  const isNoNumber = run.length >= barcodeLengthMin || (run.length > 1 && /\p{L}/u.test(joinTyped(run)))
+  return findSlipKeys(keys) ?? (isFast || (field.type === 'number' && isNoNumber) ? run : undefined)
 }
 
 /**
@@ -226,8 +231,9 @@ function useScan(scan) {
  */
 function endScan(event, keys, own) {
   const field = /** @type {HTMLInputElement} */ (event.target)
-  if (event.key === 'Tab' && !findRun(keys, event.timeStamp).isFast) return
+  const isTab = event.key === 'Tab'
   if (field === own) {
+    if (isTab && own.value === '') return
     consumeKey(event)
     const scan = readScanField(keys, own.value)
     own.value = ''
@@ -236,7 +242,8 @@ function endScan(event, keys, own) {
     return
   }
   if (!takesText(field)) return
-  const stray = findStrayScan(keys, event.timeStamp)
+  const stray = findStrayScan(keys, event.timeStamp, field)
+  if (stray === undefined && isTab) return
   // A person's Enter does what it always does in a search, in a text of several lines, and beside a quiet bar.
   if (stray === undefined && (isScanBarQuiet || field.matches('textarea, [type=search]'))) return
   // A list's search takes a scan as it takes a typed code.
@@ -245,7 +252,7 @@ function endScan(event, keys, own) {
   own.focus({ preventScroll: true })
   if (stray === undefined) return scanHandler.enter?.(field)
   takeScanOut(field, stray)
-  useScan(readScan(stray))
+  useScan({ ...readScan(stray), field })
 }
 
 /**

@@ -146,3 +146,23 @@ test('the stock page of a store changes only that store', async () => {
   expect((await clerk.post(path, { ...fields, 'quantity.0': '+3' })).status).toBe(303)
   expect([await readQuantity(app, 'JACKET'), await readQuantity(app, 'JACKET', 'hamburg')]).toEqual([10, 5])
 })
+
+test('a file that names stores changes only the chosen stock, by its own rows', async () => {
+  const { app, confirm, upload } = await start(true)
+  const read = async () => [await readQuantity(app, 'JACKET'), await readQuantity(app, 'JACKET', 'hamburg')]
+  const file = 'SKU,Location,Qty\nJACKET,Store hamburg,4\nJACKET,Aisle 1,6\nJACKET,Aisle 2,1\n'
+  const preview = await upload('count', file)
+  expect(preview).toContain('is another stock')
+  await confirm('count', preview)
+  expect(await read()).toEqual([7, 2])
+  await confirm('receive', await upload('receive', file, { store: 'hamburg', reference: 'LS-1' }))
+  expect(await read()).toEqual([7, 6])
+  await confirm(
+    'count',
+    await upload('count', 'SKU,Location,Qty\nJACKET,A1,1\nJACKET,A2,2\n', { store: 'hamburg' }),
+  )
+  expect(await read()).toEqual([7, 3])
+  expect(await upload('count', 'Handle,SKU,Location,On hand (new)\njacket,JACKET,HH,4\n')).toContain(
+    'which stock each location is',
+  )
+})

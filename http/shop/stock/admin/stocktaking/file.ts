@@ -17,6 +17,7 @@ import type { VariantInfo } from '#node/shop/catalog/queries.ts'
 import { stockQuantityMax } from '#node/shop/stock/stock.ts'
 import type { VariantId } from '#util/ids.ts'
 import { withValues, type Message } from '#util/message.ts'
+import { splitByLocation } from './locations.ts'
 import { parseNote, sheetTitles } from './sheet.ts'
 import { stocktakingLimits, type Entry, type Task, type TaskKind } from './tasks.ts'
 
@@ -183,10 +184,11 @@ function addRow(file: FileContext, row: Row, reading: Reading): void {
 export async function readFile(shop: AppContext, task: Task, table: Table) {
   const columns = findColumns(table.header, task.kind)
   const repeatsHeader = createRepeatCheck(table.header)
-  const rows = (await readAllRows(table, stocktakingLimits.rows)).filter((row) => !repeatsHeader(row))
+  const all = (await readAllRows(table, stocktakingLimits.rows)).filter((row) => !repeatsHeader(row))
+  const { rows, problems } = splitByLocation(shop, task, table.header, all)
   for (const row of rows) table.numbers.observe(row, [columns.quantity])
   const file = { shop, task, table, columns, codes: await loadCodes(shop) }
-  const reading: Reading = { entries: [], problems: [], doubtful: new Set() }
+  const reading: Reading = { entries: [], problems, doubtful: new Set() }
   const partial = new Map<VariantId, number>()
   await shop.node.createTimeSlice().map(rows, (row) => {
     try {

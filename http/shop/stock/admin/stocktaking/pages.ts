@@ -64,6 +64,7 @@ function scansSection(kind: TaskKind, { store, codes = '' }: FormValues): Html {
     delayed: t('is saved on this device, and is checked once the shop responds. Don’t scan it again.'),
     pending: t('Some scans are not checked yet. Try again once the shop responds.'),
     failed: t('was not counted, because this browser can’t save it.'),
+    note: t('is no item, so it is now the number of the delivery note.'),
     empty: t('Scan an item first.'),
   }
   const bar = scanBar({ message: t('Scan each unit, or scan one and enter the quantity.'), messages })

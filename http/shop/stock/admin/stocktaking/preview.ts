@@ -179,14 +179,22 @@ export async function previewView(
       paragraph(t('Correct them first. Once you confirm, you can add them only as a separate list.')),
     more,
     problemsSection(reading.problems),
+    report.receivedOn !== undefined && doneMark(task, report),
     form,
-    report.receivedOn !== undefined && doneMark(task),
   )
 }
 
-/** Tells the browser's script to forget the scans that the task has applied. */
-function doneMark({ draft }: Task): Content {
-  return draft === undefined ? '' : html`<span hidden data-applied-scans="${draft}"></span>`
+/** Tells the browser's script to forget the scans that the task has applied. It shows the text if any are left. */
+function doneMark({ draft }: Task, { rows }: Report): Content {
+  if (draft === undefined) return ''
+  const saved = rows.map(({ variant, units, outcome }) => [
+    variant,
+    units,
+    ['changed', 'unchanged', 'repeated'].includes(outcome),
+  ])
+  return html`<div hidden data-applied-scans="${draft}" data-rows="${JSON.stringify(saved)}">
+    ${warningNotice(t('The scans that came after the review are not saved. They are still in your list.'))}
+  </div>`
 }
 
 function resultView(shop: AppContext, task: Task, report: Report): View {
@@ -206,12 +214,12 @@ function resultView(shop: AppContext, task: Task, report: Report): View {
     quietScanBar(t('was not counted. Go back to scan more.')),
     html`<p class="notice done" role="status">${summary}</p>`,
     skippedWarning(listSkipped(report).length),
+    doneMark(task, report),
     toolbar(
       buttonLink(stockPath + toQueryString({ store }), t('Show the stock')),
       outlineLink(taskHref(kind, store), t('Scan more')),
     ),
     reportSections(shop, task, report),
-    doneMark(task),
   )
 }
 

@@ -9,9 +9,9 @@
  *
  * @typedef {object} ScanDraft
  * @property {string} begunAt
- * @property {number} revision Counts the changes of `items` and `pending`.
  * @property {ScannedItem[]} items The most recently scanned is the last.
- * @property {{ id: number, code: string, other: string | undefined }[]} pending The scans that are not looked up yet.
+ * @property {{ id: number, code: string, other: string | undefined, isNote?: boolean }[]} pending The scans that are not
+ * looked up yet. One with `isNote` went into the empty field for the delivery note's number.
  * @property {Record<string, string>} fields
  */
 
@@ -24,12 +24,15 @@ const lookupPauseMs = 1_000
  * @returns {ScanDraft}
  */
 function readScanDraft(key) {
-  const empty = { begunAt: new Date().toISOString(), revision: 0, items: [], pending: [], fields: {} }
+  const empty = { begunAt: new Date().toISOString(), items: [], pending: [], fields: {} }
   return JSON.parse(localStorage.getItem(key) ?? 'null') ?? empty
 }
 
-/** @param {ScanDraft} draft */
-const nameScanDraft = ({ begunAt, revision }) => `${begunAt} ${revision}`
+/**
+ * Returns whether a text has the form of a barcode on goods, by which a slow scanner's scan is recognized.
+ * @param {string} code
+ */
+const isArticleCode = (code) => code.length >= 8 && hasCheckDigit(normalizeBarcode(code))
 
 /**
  * Returns a function that shows the items of a draft, with the newest first. It keeps the rows that have not changed.
@@ -106,6 +109,11 @@ function queueScans(key, href, update) {
     if (draft.pending[0]?.id !== scan.id) return
     draft.pending.shift()
     if (isOther && draft.pending.length === 0) switchScanLayout()
+    const note = document.querySelector('input[name=reference]')
+    if (refusal === 'unknown' && scan.isNote && note?.value === '') {
+      draft.fields['reference'] = note.value = scan.code
+      return reportScan('note', scan.code, true)
+    }
     if (refusal !== undefined) {
       refusedCode = [refusedCode, title ?? scan.code].filter(Boolean).join(', ')
       return reportScan(refusal, refusedCode)
@@ -141,10 +149,14 @@ function queueScans(key, href, update) {
   }
 
   handleScans({
-    use({ code, other }) {
+    isKnown: (code) =>
+      isArticleCode(code) ||
+      readScanDraft(key).items.some(({ sku }) => sku?.toUpperCase() === code.toUpperCase()),
+    use({ code, other, field }) {
       refusedCode = null
+      const isNote = field?.name === 'reference' && field.value === ''
       try {
-        update(({ pending }) => pending.push({ id: Math.random(), code, other }))
+        update(({ pending }) => pending.push({ id: Math.random(), code, other, isNote }))
       } catch {
         return reportScan('failed', code)
       }
@@ -178,7 +190,7 @@ function submitScans(event, form, key) {
   form.elements.rows.value = JSON.stringify(
     draft.items.map(({ variant, units, onHand }) => [variant, units, onHand]),
   )
-  form.elements.draft.value = nameScanDraft(draft)
+  form.elements.draft.value = draft.begunAt
 }
 
 /**
@@ -198,7 +210,6 @@ function collectScans(section, form) {
   const update = (change) => {
     const draft = readScanDraft(key)
     change(draft)
-    draft.revision += 1
     localStorage.setItem(key, JSON.stringify(draft))
     show(draft)
   }
@@ -250,13 +261,42 @@ if (scanSection !== null)
     /** @type {FormWith<'rows' | 'draft'>} */ (scanSection.closest('form')),
   )
 
-// Forget the scans that were just applied. If more have come since their preview, keep all.
-const appliedScans = document.querySelector('[data-applied-scans]')?.dataset.appliedScans
-for (const key of appliedScans === undefined ? [] : Object.keys(localStorage))
-  if (key.startsWith(scanDraftPrefix) && nameScanDraft(readScanDraft(key)) === appliedScans)
-    localStorage.removeItem(key)
+/**
+ * Takes the scans that were just saved out of their draft, and returns whether any are left. Those have come since the
+ * preview, from another tab or after Back. What is left begins anew, so a reload takes nothing out twice.
+ * @param {string} key
+ * @param {[variant: string, units: number, isApplied: boolean][]} saved
+ */
+function forgetScans(key, saved) {
+  const { items, pending, fields } = readScanDraft(key)
+  const rows = new Map(saved.map((row) => [row[0], row]))
+  const rest = items.flatMap((item) => {
+    const [, units, isApplied] = rows.get(item.variant) ?? []
+    if (units === undefined) return item
+    if (units === item.units) return []
+    // A count replaces the stock, so it keeps all units of the variant, and now expects the saved ones.
+    if (key.startsWith(`${scanDraftPrefix}count`)) return isApplied ? { ...item, onHand: units } : item
+    return item.units > units ? { ...item, units: item.units - units } : []
+  })
+  localStorage.removeItem(key)
+  if (rest.length + pending.length === 0) return false
+  const draft = { ...readScanDraft(key), items: rest, pending, fields: { ...fields, reference: '' } }
+  localStorage.setItem(key, JSON.stringify(draft))
+  return true
+}
+
+const appliedScans = document.querySelector('[data-applied-scans]')
+if (appliedScans !== null) {
+  const { appliedScans: name = '', rows = '[]' } = appliedScans.dataset
+  for (const key of Object.keys(localStorage))
+    if (key.startsWith(scanDraftPrefix) && readScanDraft(key).begunAt === name)
+      appliedScans.toggleAttribute('hidden', !forgetScans(key, JSON.parse(rows)))
+}
 
 // On the stock list, a scan opens the variant's page.
 const scanTarget = document.querySelector('[data-scan-href]')?.dataset.scanHref
 if (scanTarget !== undefined)
-  handleScans({ use: ({ code }) => location.assign(scanTarget + encodeURIComponent(code)) })
+  handleScans({
+    isKnown: isArticleCode,
+    use: ({ code }) => location.assign(scanTarget + encodeURIComponent(code)),
+  })

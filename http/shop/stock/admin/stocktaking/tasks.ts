@@ -36,7 +36,7 @@ export type Task = {
   /** The stock that gives the units of a move. */
   readonly source: StoreId | undefined
   readonly reference: string
-  /** The state of the browser's scans, which it forgets once they are applied. */
+  /** When the browser's scans were begun. It forgets them once they are applied. */
   readonly draft: string | undefined
 }
 
@@ -58,7 +58,7 @@ export function readTask(shop: AppContext, kind: TaskKind, typed: FormValues): T
   const given = readTrimmed(typed, 'reference')
   if (kind === 'receive' && given === '') throw invalidRequest(t('Enter the number of the delivery note.'))
   if (given.length > stockReferenceLengthMax) throw invalidRequest(t('The reference is too long.'))
-  const begun = z.iso.datetime().safeParse(typed['draft']?.split(' ')[0]).data
+  const begun = z.iso.datetime().safeParse(typed['draft']).data
   return {
     kind,
     store: readStore(shop, typed['store']),

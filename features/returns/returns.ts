@@ -8,6 +8,8 @@ import type { MessageKey } from '#http/core/ui/i18n/messages.ts'
 import { translateItemTitle } from '#http/shop/catalog/titles.ts'
 import { translateOrder } from '#http/shop/orders/language.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
+import { getStore } from '#node/shop/quotes/shipping.ts'
+import { canSell } from '#node/shop/stock/stock.ts'
 import { invalidField } from '#util/field-errors.ts'
 import type { VariantId } from '#util/ids.ts'
 import { truncate } from '#util/unicode.ts'
@@ -30,20 +32,35 @@ export async function listOfOrder(shop: AppContext, { id }: OrderRecord, stale =
 }
 
 /**
- * Returns the variants for which a line can be exchanged: the others of its product that can be bought. If the
+ * Returns the other variants of a line's product, if the line can be exchanged. If the
  * product has more than the line's share, only those count that it lists closest to the line's own variant.
  */
 function listSizes(shop: AppContext, { lines }: OrderRecord, line: number): VariantId[] {
   const { variant, isGift } = lines[line]!
-  const { catalog, stock } = shop.node
+  const { catalog } = shop.node
   if (isGift || catalog.variant(variant)?.status !== 'active') return []
   const variants = catalog.lines.listSiblings(variant)
   const share = Math.floor(exchangeChoicesMax / lines.length)
   const centered = variants.findIndex(({ id }) => id === variant) - Math.floor(share / 2)
   const start = Math.max(0, Math.min(centered, variants.length - 1 - share))
-  return variants
-    .slice(start, start + share + 1)
-    .flatMap(({ id }) => (id === variant || stock.isSoldOut(id) ? [] : id))
+  return variants.slice(start, start + share + 1).flatMap(({ id }) => (id === variant ? [] : id))
+}
+
+/** Returns the `listSizes` of each line that the order's stock has. It yields, because a product may be large. */
+async function listSizesInStock(shop: AppContext, order: OrderRecord, lines: readonly { line: number }[]) {
+  const { stock } = shop.node
+  const store = stock.listStores().find(({ id }) => id === getStore(order))?.id
+  const sizes = await shop.node
+    .createTimeSlice()
+    .map(lines, ({ line }) =>
+      listSizes(shop, order, line).filter((id) => store !== undefined || !stock.isSoldOut(id)),
+    )
+  if (store === undefined) return sizes
+  // Only the voters can tell a variant that a store lacks from one that is not tracked.
+  const variants = [...new Set(sizes.flat())]
+  const levels = await stock.getLevels(variants, { store })
+  const inStock = new Set(variants.filter((_id, at) => canSell(levels[at]!.level)))
+  return sizes.map((ids) => ids.filter((id) => inStock.has(id)))
 }
 
 /** Returns the lines that can be returned, with their units. `withdrawals` are those of the order. */
@@ -56,12 +73,11 @@ export function listReturnable(shop: AppContext, order: OrderRecord, withdrawals
   )
 }
 
-/** Like `listReturnable`, with each line's other sizes. It yields, because each line may read a large product. */
-export function listOffered(shop: AppContext, order: OrderRecord, withdrawals: readonly Withdrawal[]) {
-  return shop.node.createTimeSlice().map(listReturnable(shop, order, withdrawals), (one) => ({
-    ...one,
-    exchangeFor: listSizes(shop, order, one.line),
-  }))
+/** Like `listReturnable`, with each line's other sizes. */
+export async function listOffered(shop: AppContext, order: OrderRecord, withdrawals: readonly Withdrawal[]) {
+  const lines = listReturnable(shop, order, withdrawals)
+  const sizes = await listSizesInStock(shop, order, lines)
+  return lines.map((one, at) => ({ ...one, exchangeFor: sizes[at]! }))
 }
 
 /** Returns the text of a choice: a refund, or an exchange for `variant`. */
@@ -105,10 +121,14 @@ export async function submitReturn(
   const id = `o${hash('sha256', JSON.stringify([order.id, key, items])).slice(0, 32)}`
   // Answer a retry before checking the sizes, because one may have sold out since the first request.
   if ((await listOfOrder(shop, order)).some((one) => one.id === id)) return id
-  await shop.node.createTimeSlice().map(items, ({ line, exchangeFor }, index) => {
-    if (exchangeFor && order.lines[line] && !listSizes(shop, order, line).includes(exchangeFor))
-      throw invalidField(`items.${index}.exchangeFor`, 'the item can’t be exchanged for this variant')
-  })
+  const exchanged = items.filter(({ line, exchangeFor }) => exchangeFor && order.lines[line])
+  const sizes = await listSizesInStock(shop, order, exchanged)
+  const refused = exchanged.find(({ exchangeFor }, at) => !sizes[at]!.includes(exchangeFor!))
+  if (refused !== undefined)
+    throw invalidField(
+      `items.${items.indexOf(refused)}.exchangeFor`,
+      'the item can’t be exchanged for this variant',
+    )
   const { name, email = '-' } = order.contact ?? {}
   const described = describeItems(inLanguage(shop, order.locale), order, items).map((one) => one.join(': '))
   const statement = {

@@ -71,6 +71,7 @@ function badges(withdrawal: Withdrawal): Html {
   const resolved = outcome === null ? t('Resolved') : t(outcomeLabels[outcome])
   const status = resolvedAt === null ? badge(t('withdrawal|Open'), 'placed') : badge(resolved)
   return html`${status} ${request && badge(t('noun|Return'))}
+  ${resolvedAt === null && request?.arrivedAt && badge(t('Parcel arrived'), 'paid')}
   ${order === null && badge(t('Unmatched'), 'pending')} ${isLate && badge(t('Possibly late'), 'pending')}`
 }
 
@@ -113,7 +114,7 @@ export async function withdrawalNotices(visit: AdminVisit, { order }: AdminOrder
 export async function scannedReturnCards(visit: AdminVisit, order: OrderRecord): Promise<Content> {
   // An order that is packed for the first time has no returns, and needs no read.
   const all = hasShipment(order) ? await listOfOrder(visit.shop, order) : []
-  return all.map((one) => returnCard(visit, order, one))
+  return all.map((one) => returnCard(visit, order, one, true))
 }
 
 function row(shop: AppContext, withdrawal: Withdrawal): Cells {

@@ -1,10 +1,12 @@
 /** The cards with which staff confirm or decline a return, and the settings of returns. */
 
 import { sum, sumBy } from 'es-toolkit/math'
+import { z } from 'zod'
 import { hasPermission, type Permission } from '#http/core/auth/roles.ts'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { check } from '#http/core/routes/input.ts'
 import { bestEffort, readForm, seeOther } from '#http/core/routes/page.ts'
+import { relativeTime } from '#http/core/ui/admin-components.ts'
 import { buttonLink, factList, hidden, paragraph, toolbar } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import { settingPages } from '#http/core/ui/forms/editor.ts'
@@ -17,8 +19,9 @@ import {
   type FormValues,
 } from '#http/core/ui/forms/fields.ts'
 import { buttonForm } from '#http/core/ui/forms/form-page.ts'
-import { msg, t } from '#http/core/ui/i18n/admin.ts'
+import { msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
 import { orderHref } from '#http/shop/orders/admin/components.ts'
+import { packingPath } from '#http/shop/orders/admin/packing.ts'
 import { formatRevision } from '#http/shop/orders/serializers.ts'
 import { prefills, requestedUnits, type PrefilledForm } from '#http/shop/orders/slots.ts'
 import { getRemainder } from '#node/shop/orders/ledger/credits.ts'
@@ -66,7 +69,12 @@ export const returnPrefill = prefills.fill({
     const lines = one?.return && one.resolvedAt === null ? listFields(order, one)[form] : []
     // A primary of the previous release would refuse a change that names its return.
     const isNamed = lines.length > 0 && shop.node.supports({ level: 5 })
-    return Object.assign(isNamed ? { settles: one!.id } : {}, ...lines) as FormValues
+    // Items that have arrived are not awaited. If one is said to be damaged, none goes on sale unless staff say so.
+    const arrived = lines.length > 0 &&
+      one!.return!.arrivedAt && {
+        restock: `${!listUnsettled(one!.return!.items).some(({ reason }) => reason === 'damaged')}`,
+      }
+    return Object.assign(isNamed ? { settles: one!.id } : {}, arrived, ...lines) as FormValues
   },
 })
 
@@ -111,11 +119,43 @@ function actionsHtml({ shop, staff }: AdminVisit, order: OrderRecord, one: Withd
   ]
 }
 
+/** Renders whether the parcel of an open return is here. After a scan of its slip, staff can change that. */
+function arrivalHtml({ shop, staff }: AdminVisit, one: Withdrawal, isScanned: boolean): Content {
+  const { arrivedAt } = one.return!
+  const canMark = isScanned && hasPermission(staff, 'shipments:write') && shop.node.supports({ level: 5 })
+  const button = (label: string, style: string) =>
+    canMark
+      ? buttonForm(
+          `/admin/withdrawals/${one.id}/arrival`,
+          label,
+          style,
+          hidden({ hasArrived: arrivedAt ? 'false' : 'true' }),
+        )
+      : ''
+  if (arrivedAt === undefined)
+    return canMark
+      ? [
+          paragraph(t('If an item is missing, don’t mark the parcel, but tell whoever refunds it.')),
+          button(t('Mark parcel as arrived'), ''),
+        ]
+      : ''
+  const text = tHtml(
+    'The parcel arrived {time}. Keep its items aside until they are refunded or exchanged.',
+    { time: relativeTime(shop, arrivedAt) },
+  )
+  return [paragraph(text), button(t('Undo'), 'secondary outline')]
+}
+
 /**
  * Renders a return. While it is open, the card has only the units that are left to settle. A packer sees no text
  * about the customer.
  */
-export function returnCard(visit: AdminVisit, order: OrderRecord, one: Withdrawal): Content {
+export function returnCard(
+  visit: AdminVisit,
+  order: OrderRecord,
+  one: Withdrawal,
+  isScanned = false,
+): Content {
   const { shop, staff } = visit
   if (!one.return) return ''
   const i18n = shop.branding.admin
@@ -123,12 +163,12 @@ export function returnCard(visit: AdminVisit, order: OrderRecord, one: Withdrawa
   const items = [...listRest(one), ...(isOpen ? [] : listSettled(order, one))]
   return section(i18n.t(nameState(one)), [
     factList('statement', describeItems(shop, order, items, { ...shop, i18n })),
-    isOpen ? actionsHtml(visit, order, one) : '',
+    isOpen ? [arrivalHtml(visit, one, isScanned), actionsHtml(visit, order, one)] : '',
     one.statement?.reply && hasPermission(staff, 'customers:read') ? paragraph(one.statement.reply) : '',
   ])
 }
 
-/** The page of the settings, and the route that declines a return. */
+/** The page of the settings, and the routes that decline a return and mark its arrival. */
 export const adminReturnPages = [
   ...settingPages(returnsSetting, {
     route: { path: '/admin/returns', read: 'settings:read', write: 'settings:write' },
@@ -140,6 +180,13 @@ export const adminReturnPages = [
       address: input.text(t('Where to send the parcel'), { lengthMax: addressLengthMax, rows: 5 }),
     }),
     layout: (fields) => section(t('Returns'), Object.values(fields)),
+  }),
+  adminPage('shipments:write').post('/admin/withdrawals/:id/arrival', async ({ shop, context }) => {
+    const id = pathWithdrawal(context)
+    const answer = check(z.enum(['true', 'false']), (await readForm(context))['hasArrived'], 'form')
+    await withdrawalsOf(shop).markArrival(id, answer === 'true')
+    const { order } = await withdrawalsOf(shop).get(id)
+    return seeOther(shop, packingPath + toQueryString({ order: order!.number }))
   }),
   adminPage('orders:write').post('/admin/withdrawals/:id/decline', async ({ shop, context }) => {
     const id = pathWithdrawal(context)

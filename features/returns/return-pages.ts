@@ -59,14 +59,14 @@ function returnHtml(shop: AppContext, { found: { order } }: OrderAccess, one: Wi
     ${factList('return-items', settled)} ${items && paragraph(i18n.t('withdraw.awaited', { items }))}`
 }
 
-/** Returns whether the customer has a parcel to send: the return is open, or staff wait for settled units. */
+/** Returns whether the customer has a parcel to send: an open return has not arrived, or staff wait for settled units. */
 function needsParcel({ found }: OrderAccess, one: Withdrawal): boolean {
-  return one.resolvedAt === null || listAwaited(found.order, one).length > 0
+  return (one.resolvedAt === null && !one.return!.arrivedAt) || listAwaited(found.order, one).length > 0
 }
 
 /** Renders the form that takes back an open return. Opening its `<details>` element is the confirmation. */
 function cancelForm({ i18n, node }: AppContext, access: OrderAccess, one: Withdrawal): Content {
-  if (one.resolvedAt !== null || !node.supports({ level: 5 })) return ''
+  if (one.resolvedAt !== null || one.return!.arrivedAt || !node.supports({ level: 5 })) return ''
   const fields = [hidden({ id: one.id }), paragraph(i18n.t('withdraw.cancelAsk'))]
   return html`<details class="confirm no-print">
     <summary role="button" class="secondary outline">${i18n.t('withdraw.cancel')}</summary>

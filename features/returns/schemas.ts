@@ -86,6 +86,10 @@ export const returnResponse = responseObject('Return', {
     .optional()
     .describe('How it has ended. Only `settled` means that all its units were refunded or exchanged'),
   message: z.string().optional().describe('Why staff have declined it'),
+  arrivedAt: z.iso
+    .datetime()
+    .optional()
+    .describe('When staff marked its parcel as arrived, before settling it'),
   items: z.array(
     z.object({
       ...returnItemSchema.omit({ credits: true }).shape,
@@ -112,6 +116,7 @@ export function serializeReturn(withdrawal: Withdrawal): z.input<typeof returnRe
       state: getReturnState(withdrawal),
       outcome: findOutcome(withdrawal) ?? undefined,
       message: withdrawal.statement?.reply,
+      arrivedAt: withdrawal.return?.arrivedAt,
       items,
     }
   )

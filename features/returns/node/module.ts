@@ -5,7 +5,7 @@ import { receiveWithdrawal, updateWithdrawal } from './commands.ts'
 import { eraseWithdrawals, personalData } from './erasure.ts'
 import { createHooks } from './order-link.ts'
 import { renumber } from './renumbering.ts'
-import { cancelReturn, declineReturn, requestReturn } from './return-commands.ts'
+import { cancelReturn, declineReturn, markArrival, requestReturn } from './return-commands.ts'
 import { withdrawalSchema, withdrawalEventTypes } from './withdrawal.ts'
 import { WithdrawalTable } from './withdrawals-table.ts'
 import { WithdrawalService } from './withdrawals.ts'
@@ -66,6 +66,7 @@ export const returnsModule = defineModule({
     requestReturn,
     declineReturn,
     cancelReturn,
+    markArrival,
   ],
   events: {
     types: withdrawalEventTypes,

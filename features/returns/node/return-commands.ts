@@ -102,6 +102,7 @@ export const cancelReturn = command('withdrawal.cancel-return', {
     if (!found?.return || found.order?.id !== order) return failed('not-found', 'there is no such withdrawal')
     if (found.return.isCancelled) return succeeded(null)
     if (found.resolvedAt !== null) return failed('conflict', 'only an open return can be canceled')
+    if (found.return.arrivedAt) return failed('conflict', 'the parcel of this return has already arrived')
     withdrawals.update({
       ...found,
       return: { ...found.return, isCancelled: true },
@@ -110,4 +111,27 @@ export const cancelReturn = command('withdrawal.cancel-return', {
     recordInOrder(rows, found, 'return-cancelled', position)
     return succeeded(null)
   },
+})
+
+/**
+ * Notes that the parcel of an open return has arrived, or takes that back. It moves no unit and no money, because only
+ * the refund or the exchange decides what is restocked. Repeating the command changes nothing.
+ */
+export const markArrival = command('withdrawal.mark-arrival', {
+  level: 5,
+  body: z.object({ id: withdrawalIdSchema, hasArrived: z.boolean() }),
+  apply({ withdrawals }: WithdrawalRows, { id, hasArrived }, { atMs }) {
+    const found = withdrawals.get(id)
+    if (!found?.return) return failed('not-found', 'there is no such withdrawal')
+    const { arrivedAt, ...request } = found.return
+    if (hasArrived === (arrivedAt !== undefined)) return succeeded(null)
+    if (found.resolvedAt !== null)
+      return failed('conflict', 'this return has ended meanwhile; scan its slip again')
+    withdrawals.update({
+      ...found,
+      return: { ...request, ...(hasArrived && { arrivedAt: formatInstant(atMs) }) },
+    })
+    return succeeded(null)
+  },
+  audit: (_rows, { id }) => named('withdrawal.updated', id),
 })

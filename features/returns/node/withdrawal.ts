@@ -96,6 +96,8 @@ export const withdrawalSchema = z.object({
       isDeclined: z.literal(true).optional(),
       /** Set if the customer has taken back the request for the unsettled units. */
       isCancelled: z.literal(true).optional(),
+      /** When staff marked the parcel with all unsettled units as arrived. */
+      arrivedAt: text().optional(),
     })
     .optional(),
 })

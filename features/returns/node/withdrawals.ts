@@ -8,7 +8,7 @@ import { createPageSchema, orderIdSchema } from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
 import { receiveWithdrawal, updateWithdrawal } from './commands.ts'
 import { withdrawalsOfPerson } from './erasure.ts'
-import { cancelReturn, declineReturn, requestReturn } from './return-commands.ts'
+import { cancelReturn, declineReturn, markArrival, requestReturn } from './return-commands.ts'
 import {
   openCountMax,
   withdrawalIdSchema,
@@ -105,6 +105,14 @@ export class WithdrawalService {
    */
   async cancelReturn(id: string, order: OrderId): Promise<void> {
     await this.#log.submit(cancelReturn, { id, order })
+  }
+
+  /**
+   * Notes whether the parcel of an open return has arrived. Idempotent.
+   * @throws `not-found`, `conflict`, `no-primary`, `outcome-unknown`
+   */
+  async markArrival(id: string, hasArrived: boolean): Promise<void> {
+    await this.#log.submit(markArrival, { id, hasArrived })
   }
 
   /**

@@ -25,6 +25,7 @@ import {
   isFullyShipped,
   isPickup,
 } from '#node/shop/orders/shipments/fulfillment.ts'
+import { listAwaitedReturns } from '#node/shop/orders/shipments/returns.ts'
 import { listShipments } from '#node/shop/orders/shipments/shipments.ts'
 import type { Tracking } from '#node/shop/orders/shipments/tracking.ts'
 import {
@@ -103,13 +104,9 @@ function toView(message: string, isRefused: boolean, content: Content = '', orde
 function describeNextStep(order: OrderRecord, isAtCounter: boolean, hasReturn: boolean): [string, boolean] {
   if (isAtCounter)
     return [t('Ready for pickup. Check the name and the items, and mark it as collected.'), false]
-  if (hasReturn)
-    return [
-      t(
-        'This order has a return. Check its items. They can be marked as arrived once they are refunded or exchanged.',
-      ),
-      false,
-    ]
+  if (listAwaitedReturns(order).length > 0)
+    return [t('Check the returned items, and mark them as arrived.'), false]
+  if (hasReturn) return [t('This order has a return. Its items and its state are below.'), false]
   if (hasParcel(order) && isFullyShipped(order) && listShipments(order).length > 0)
     return [t('Don’t pack this order. It has left already. If it has come back, open it to refund it.'), true]
   return [t('Don’t pack this order. It is not ready to ship.'), true]

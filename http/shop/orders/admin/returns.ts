@@ -68,10 +68,11 @@ export function stockChoice(
 ): Html | '' {
   if (!asksForStock(shop, order)) return ''
   const stores = shop.node.stock.listStores().map((store) => [store.id, store.name] as const)
-  const choices = [['', t('Choose if you restock them')], [mainStock, t('Main stock')], ...stores] as const
+  const choices = [['', t('Choose a stock')], [mainStock, t('Main stock')], ...stores] as const
   return field(state, {
     name,
     label: t('Where are the returned items?'),
+    hint: t('Only for items that you restock now.'),
     choices,
     isOptional: true,
     marker: '',
@@ -80,7 +81,8 @@ export function stockChoice(
 
 /**
  * Reads the answer to `stockChoice` for the `restocked` units, and returns the field of the change. It adds
- * an error if the answer is missing, although some of those units come from the customer.
+ * an error if the answer is missing, although some of those units come from the customer, or if staff
+ * have named a stock and still wait for the items.
  */
 export function readStock(
   shop: AppContext,
@@ -91,7 +93,13 @@ export function readStock(
 ): { readonly store?: string | null } {
   const answer = typed[name]
   const lines = restocked.filter(({ quantity }) => quantity > 0).map(({ line }) => line)
-  if (lines.length === 0) return {}
+  if (lines.length === 0) {
+    if (answer && typed['restock'] === '')
+      errors[name] = t(
+        'You chose a stock, but also to wait for the items. Say that they are here, or choose no stock.',
+      )
+    return {}
+  }
   if (answer) return { store: answer === mainStock ? null : answer }
   const { withCustomer, awaited } = countPlaces(order)
   const isReturned = (line: number): boolean =>

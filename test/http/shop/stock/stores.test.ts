@@ -162,6 +162,8 @@ test('the forms of a refund and of an arrival ask where returned goods are, and 
   const refund = { revision, 'quantity-0': '1', restock: 'true' }
   expect((await staff.post(`${path}/refund`, refund)).text).toContain('Choose where the returned items are.')
   expect((await staff.post(`${path}/refund`, { ...refund, store: '_main' })).text).toContain('name="confirm"')
+  const waiting = await staff.post(`${path}/refund`, { ...refund, restock: '', store: 'hamburg' })
+  expect(waiting.text).toContain('You chose a stock, but also to wait')
   const lines = [{ line: 0, quantity: 1 }]
   const { json } = await change('credits', { reference: 'C', lines, awaitsReturn: true })
   const entry = String(json['awaitedReturns']![0]!['entry'])
@@ -171,4 +173,14 @@ test('the forms of a refund and of an arrival ask where returned goods are, and 
   await staff.post(path, { ...arrival, [`store-${entry}`]: 'hamburg' })
   expect(await readQuantities()).toEqual([3, 8])
   expect((await staff.get(path)).text).toContain('restocked in Hamburg')
+})
+
+test('the list of unpaid orders with last units looks at each order’s own stock', async () => {
+  const { admin, order, set } = await openShop()
+  const list = async () => (await admin('GET', '/orders?open=last-units')).json['items']!.map(({ id }) => id)
+  const [parcel, pickup] = [await order(['jacket']), await order(['jacket', 'jacket'], today)]
+  expect(await list()).toEqual([pickup['id']])
+  await set('jacket', 1, 'hamburg')
+  await set('jacket', 0)
+  expect(await list()).toEqual([parcel['id']])
 })

@@ -196,6 +196,13 @@ function countsHtml({ kind, created, updated, unchanged, rejectedLines, dryRun, 
   return paragraph(parts.filter(Boolean).join(' · '), 'counts')
 }
 
+/** Returns whether staff have yet to say which stock a location is. Until then, the report adds all of them up. */
+function asksForLocation({ dryRun, answer }: ImportJob): boolean {
+  return (
+    dryRun && (answer?.questions ?? []).some((one) => one.answer === null && one.id.startsWith('location.'))
+  )
+}
+
 function nextStepHtml(shop: AppContext, job: ImportJob): Html | '' {
   const { id, kind, dryRun, state, created, updated, rejectedLines, importedAs, previewedAs } = job
   if (previewedAs !== undefined)
@@ -205,6 +212,8 @@ function nextStepHtml(shop: AppContext, job: ImportJob): Html | '' {
   if (!dryRun) return paragraph(buttonLink(shop.hosts.homeHref, t('View shop')))
   if (importedAs !== undefined)
     return paragraph(tLink('This file has been <a>imported</a>.', importHref(importedAs)))
+  if (asksForLocation(job))
+    return paragraph(t('Answer first. The preview then shows what changes in each stock.'))
   if (hasOpenQuestion(job.answer))
     return paragraph(t('Answer first. Until then, the preview shows what the file’s values would change.'))
   const count = created + updated
@@ -250,7 +259,7 @@ function jobView(shop: AppContext, job: ImportJob, message: Content = ''): View 
     ${job.dryRun && state === 'failed' ? '' : countsHtml(job)} ${nextStepHtml(shop, job)}
     ${questionsForm(job, href)} ${choiceForms(job, href)}
     ${endedAt === null || job.dryRun || job.kind ? '' : imageCopyProgress()}
-    ${answer !== null && reportHtml(shop, answer, job.dryRun)}
+    ${answer !== null && !asksForLocation(job) && reportHtml(shop, answer, job.dryRun)}
     <p>${textLink('/admin/products', t('Products'))} · ${textLink(path, t('All imports'))}</p>
   </section>`
   return { title, body }

@@ -251,3 +251,14 @@ test('an upload without a file shows the import form again with an error', async
   expect(response.status).toBe(400)
   expect(await response.text()).toMatch(/role="alert"[^]*class="[^"]*import-form/)
 })
+
+test('the preview shows no change of the main stock before staff have said which stock a location is', async () => {
+  const { app } = await stockedShop()
+  await app.node.stock.setStores([{ id: 'hamburg', name: 'Hamburg' }], 0)
+  const clerk = await AdminClient.at(app)
+  const { text } = await clerk.get(
+    await preview(clerk, app, 'Handle,SKU,Location,Available\nlamp,LAMP,Hamburg,4\n'),
+  )
+  expect(text).toContain('Which stock is the location Hamburg?')
+  expect(text).not.toContain('Stock of LAMP')
+})

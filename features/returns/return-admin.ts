@@ -1,6 +1,7 @@
 /** The cards with which staff confirm or decline a return, and the settings of returns. */
 
 import { sum, sumBy } from 'es-toolkit/math'
+import { html } from 'hono/html'
 import { z } from 'zod'
 import { hasPermission, type Permission } from '#http/core/auth/roles.ts'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
@@ -125,12 +126,14 @@ function arrivalHtml({ shop, staff }: AdminVisit, one: Withdrawal, isScanned: bo
   const canMark = isScanned && hasPermission(staff, 'shipments:write') && shop.node.supports({ level: 5 })
   const button = (label: string, style: string) =>
     canMark
-      ? buttonForm(
-          `/admin/withdrawals/${one.id}/arrival`,
-          label,
-          style,
-          hidden({ hasArrived: arrivedAt ? 'false' : 'true' }),
-        )
+      ? html`<div class="toolbar">
+          ${buttonForm(
+            `/admin/withdrawals/${one.id}/arrival`,
+            label,
+            style,
+            hidden({ hasArrived: arrivedAt ? 'false' : 'true' }),
+          )}
+        </div>`
       : ''
   if (arrivedAt === undefined)
     return canMark

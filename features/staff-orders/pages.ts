@@ -25,7 +25,9 @@ import { listStock } from '#http/shop/stock/actions.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { getRevision } from '#node/shop/orders/ledger/history.ts'
 import { paymentMethodSchema } from '#node/shop/orders/payment-methods.ts'
+import { getStore } from '#node/shop/quotes/shipping.ts'
 import type { StockItem } from '#node/shop/stock/stock.ts'
+import type { StoreId } from '#node/shop/stock/stores.ts'
 import { descending } from '#util/comparators.ts'
 import { SoukError, ignoreNotFound, isSoukError, conflict } from '#util/errors.ts'
 import type { OrderId, Sku } from '#util/ids.ts'
@@ -68,6 +70,7 @@ async function findVariants(
   shop: AppContext,
   { kind, order }: Task,
   typed: FormValues,
+  store: StoreId | undefined,
 ): Promise<StockItem[]> {
   const q = readTrimmed(typed, 'q').slice(0, queryTextLengthMax)
   if (q === '') {
@@ -75,10 +78,10 @@ async function findVariants(
       order?.lines.find((_, index) => Number(typed[`returned-${index}`]) > 0) ??
       (order && getCurrent(order).lines[0])
     const handle = kind === 'exchange' && line ? shop.node.catalog.variant(line.variant)?.handle : undefined
-    return handle === undefined ? [] : (await listStock(shop, { handle, limit: resultsMax })).items
+    return handle === undefined ? [] : (await listStock(shop, { handle, store, limit: resultsMax })).items
   }
-  const named = await listStock(shop, { sku: q as Sku, limit: resultsMax })
-  const { items } = named.items.length > 0 ? named : await listStock(shop, { q, limit: candidatesMax })
+  const named = await listStock(shop, { sku: q as Sku, store, limit: resultsMax })
+  const { items } = named.items.length > 0 ? named : await listStock(shop, { q, store, limit: candidatesMax })
   const words = q.toLowerCase().split(/\s+/)
   const countWords = ({ title }: StockItem): number =>
     new Set(title.toLowerCase().split(/[^\p{L}\p{N}]+/u)).intersection(new Set(words)).size
@@ -113,6 +116,9 @@ async function show(
       ...draft,
       shippingMethod: (preview.quote.shippingMethod ?? preview.shippingOptions[0]!).name,
     })
+  // A draft without items has no method yet.
+  const chosen = getStore(preview.quote.shippingMethod ? preview : (task.order ?? {}))
+  const store = shop.node.stock.listStores().find(({ id }) => id === chosen)?.id
   const view = await draftView({
     shop,
     task,
@@ -120,7 +126,8 @@ async function show(
     form: { typed, errors: { ...errors, ...failure?.errors }, optional: t('(optional)') },
     rows,
     preview,
-    results: await findVariants(shop, task, typed),
+    store,
+    results: await findVariants(shop, task, typed, store),
     customers: await findCustomers(shop, typed),
     isUnsaved,
     obstacle: Object.values(errors)[0] ?? explain(preview),

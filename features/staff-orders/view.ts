@@ -40,11 +40,13 @@ import { packingNotice } from '#http/shop/orders/admin/holds.ts'
 import { restockChoice, stockChoice } from '#http/shop/orders/admin/returns.ts'
 import { lineMetadataHtml } from '#http/shop/orders/metadata.ts'
 import { totalsHtml } from '#http/shop/quotes/totals.ts'
+import { nameStock } from '#http/shop/stock/admin/stocks.ts'
 import type { SellingCurrency } from '#node/shop/currency/conversion.ts'
 import { getExpectedLedger } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { hasParcel } from '#node/shop/orders/shipments/fulfillment.ts'
 import { canSell, type StockItem } from '#node/shop/stock/stock.ts'
+import type { StoreId } from '#node/shop/stock/stores.ts'
 import type { VariantId } from '#util/ids.ts'
 import { metadataValueLengthMax } from '#util/metadata.ts'
 import { createDraftInputs, formatPriceField, listTextFields, type Task } from './form.ts'
@@ -59,7 +61,9 @@ export type DraftPage = {
   readonly form: FormState
   readonly rows: readonly number[]
   readonly preview: Preview
-  /** The variants that can be added. */
+  /** The store that the draft's items come from. */
+  readonly store: StoreId | undefined
+  /** The variants that can be added, with their units in that stock. */
   readonly results: readonly StockItem[]
   /** The results of the customer search. */
   readonly customers: readonly Customer[]
@@ -206,10 +210,12 @@ function currencyHtml({ shop, task, form, currency }: DraftPage): Html | '' {
   </div>`
 }
 
-function searchHtml({ shop, currency, form, results }: DraftPage): Html {
+function searchHtml({ shop, currency, form, store, results }: DraftPage): Html {
+  const prefix = shop.node.stock.listStores().length > 0 ? `${nameStock(shop, store)}: ` : ''
   const items = results.map(({ variant, title, sku, level }) => {
     const price = shop.i18n.money(shop.node.quotes.priceVariant(variant, { currency }), currency.code)
-    const stock = level && (canSell(level) ? t('{count} in stock', { count: level.quantity }) : t('Sold out'))
+    const stock =
+      level && prefix + (canSell(level) ? t('{count} in stock', { count: level.quantity }) : t('Sold out'))
     return html`${photo(shop, variant)}<span
         >${title}<small>${[sku, price, stock].filter(Boolean).join(' · ')}</small></span
       >

@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest'
 import { shippingRate } from '#test/fixtures/checkout.ts'
 import { asAdmin, fetchFrom, type Json } from '#test/fixtures/shop.ts'
 import { Shopper } from '#test/fixtures/shopper.ts'
-import { AdminClient } from '#test/http/admin-client.ts'
+import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
 import { berlin, costs, openPaddleShop, rates, toText } from '#test/http/shop/quotes/paddle-shop.ts'
 
 const today = { shippingMethod: 'Hamburg today' }
@@ -183,4 +183,17 @@ test('the list of unpaid orders with last units looks at each order’s own stoc
   await set('jacket', 1, 'hamburg')
   await set('jacket', 0)
   expect(await list()).toEqual([parcel['id']])
+})
+
+test('the search in the form of an edit shows the units of the order’s stock', async () => {
+  const { app, order } = await openShop()
+  const staff = await AdminClient.at(app)
+  for (const [method, expected] of [
+    [today, 'Hamburg: 1 in stock'],
+    [{}, 'Main stock: 9 in stock'],
+  ] as const) {
+    const path = `/admin/orders/${String((await order(['jacket'], method))['id'])}/edit`
+    const fields = readFormFields((await staff.get(path)).text, 'draft')
+    expect((await staff.post(path, { ...fields, q: 'jacket' })).text).toContain(expected)
+  }
 })

@@ -126,6 +126,7 @@ export const subjects: Labels = {
   snippets: msg('Snippets'),
   synonyms: msg('Synonyms'),
   backorders: msg('Backorders'),
+  stock: msg('Stock'),
 }
 /** The labels for the kinds of actor that are not people. */
 export const actorKinds: Labels = {

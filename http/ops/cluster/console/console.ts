@@ -217,6 +217,13 @@ function describeBackup({ backup }: ClusterView): string {
   return backup.isBehind ? 'behind' : `the newest copy is ${formatDuration(backup.ageMs)} old`
 }
 
+/** Says which addresses the delegated name leads to, and which the operator must not give up yet. */
+function dnsHtml({ dns }: ClusterView): Html | null {
+  if (dns === null) return null
+  return html`<h2>DNS</h2>
+    ${[dns, ...dns.formerHosts].map(({ sentence }) => paragraph(sentence))}`
+}
+
 function detailsHtml(view: ClusterView): Html {
   const { primary, catalog, orders, certificate, upgrade } = view
   return descriptionList({
@@ -228,7 +235,6 @@ function detailsHtml(view: ClusterView): Html {
     Replication: describeReplication(view),
     Backup: describeBackup(view),
     ...(upgrade.sentence !== null && { Release: upgrade.sentence }),
-    ...(view.dns && { DNS: [view.dns, ...view.dns.formerHosts].map(({ sentence }) => sentence).join(' ') }),
     ...(certificate && { 'Certificate expires': certificate.expiresAt?.slice(0, 10) ?? 'none yet' }),
   })
 }
@@ -251,7 +257,7 @@ function clusterHtml(shop: AppContext, snapshot: ConsoleState): Html {
     <div class="nodes">
       ${view.members.map((member) => memberCard(snapshot, member, toMemberUrl(shop, snapshot, member)))}
     </div>
-    ${paragraph(rolesLegend, 'muted')}
+    ${paragraph(rolesLegend, 'muted')} ${dnsHtml(view)}
     <h2>Last hour</h2>
     ${chartsHtml(shop.node.statsHistory.read())}
     <h2>Events <small>times in UTC</small></h2>

@@ -233,3 +233,27 @@ test('the login redirects to the requested page, but never outside the admin', a
   ])
     expect(await after(elsewhere)).toBe('/admin')
 })
+
+test('the console has a section on the DNS only with a delegated name, with a paragraph for each address to keep', async () => {
+  const { app } = await startShop()
+  expect(await page(app)).not.toContain('<h2>DNS</h2>')
+  const former = {
+    address: '192.0.2.3',
+    node: 'c',
+    names: [],
+    expiresAt: null,
+    sentence: 'Keep the address.',
+  }
+  vi.spyOn(app.node.balancer, 'status').mockReturnValue({
+    zone: 'nodes.shop.test',
+    names: [],
+    hosts: [],
+    formerHosts: [former],
+    sentence: 'It leads to a.',
+  })
+  await vi.waitFor(async () => {
+    expect(await page(app)).toMatch(
+      /<h2>DNS<\/h2>\s*<p[^>]*>It leads to a\.<\/p>\s*<p[^>]*>Keep the address\.</,
+    )
+  }, waitTimeoutMs)
+})

@@ -17,6 +17,8 @@ import { queryServer } from './query.ts'
 
 /** How many addresses of the parent zone's name servers are tried. */
 const parentServersMax = 4
+/** How many CNAME records are followed from one of the shop's names. */
+const cnamesMax = 4
 /** The response codes with which a server says what a zone has: NOERROR and NXDOMAIN. */
 const conclusiveRcodes = [0, 3]
 
@@ -81,8 +83,26 @@ function listNameServers(zone: string, { answers = [], authorities = [] }: Decod
 }
 
 /**
- * Returns the delegation of `zone`, and where each of the shop's `names` leads. Returns null if a lookup has
- * failed, so that a part of the records is never taken for all of them.
+ * Finds out whether a name leads to `zone`, also through other names, or else which address records it has.
+ * `choose` returns the resolver for a name.
+ * @throws If a lookup has no result.
+ */
+async function followName(name: string, zone: string, choose: (name: string) => Resolver) {
+  let current = name
+  for (let count = 0; count < cnamesMax && current !== zone; count++) {
+    const [target] = await orNone(choose(current).resolveCname(current))
+    if (target === undefined) break
+    current = target.toLowerCase()
+  }
+  // A name that is an alias of another name has no address records of its own.
+  const hasAddresses = current === name && name !== zone
+  return { name, isBalanced: current === zone, fixed: hasAddresses ? await lookUp(choose(name), name) : [] }
+}
+
+/**
+ * Returns the delegation of `zone`, and where each of the shop's `names` leads. Returns null if a lookup of the
+ * name servers has failed, so that a part of them is never taken for all. One of `names` may fail alone, as an
+ * expired alias does, or an ALIAS record while no host runs.
  */
 export async function readDelegation(
   zone: string,
@@ -103,17 +123,16 @@ export async function readDelegation(
         ttlSeconds: Math.max(record.ttlSeconds, ttlSeconds, nameServersTtlSeconds),
       })),
     )
-    const shopNames = names.map(async (name) => {
-      const [target] = name === zone ? [zone] : await orNone(choose(name).resolveCname(name))
-      // A name that is an alias of another name has no address records of its own.
-      return { name, target, fixed: target === undefined ? await lookUp(choose(name), name) : [] }
-    })
+    const shopNames = names.map((name) =>
+      followName(name, zone, choose).catch(() => ({ name, isBalanced: false, fixed: null })),
+    )
     const [found, leads] = await Promise.all([Promise.all(records), Promise.all(shopNames)])
     return {
       nameServers: nameServers.map(({ name }) => name),
       records: found.flat().slice(0, addressesMax),
-      balancedNames: leads.flatMap(({ name, target }) => (target?.toLowerCase() === zone ? name : [])),
-      fixedRecords: leads.flatMap(({ fixed }) => fixed.slice(0, addressesMax)),
+      balancedNames: leads.flatMap(({ name, isBalanced }) => (isBalanced ? name : [])),
+      fixedRecords: leads.flatMap(({ fixed }) => fixed?.slice(0, addressesMax) ?? []),
+      unreadNames: leads.flatMap(({ name, fixed }) => (fixed === null ? name : [])),
     }
   } catch {
     return null

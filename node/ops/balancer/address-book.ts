@@ -28,7 +28,7 @@ export type AddressRows = {
   readonly hostAddresses: { get(): StoredAddresses | null; set(stored: StoredAddresses): void }
 }
 
-/** An address of a removed member, at which resolvers may still look for the shop. */
+/** An address of a removed member, or one that a member has left, at which resolvers may still look for the shop. */
 export type FormerHost = {
   readonly address: string
   readonly node: string
@@ -40,6 +40,19 @@ export type FormerHost = {
 
 function listRecords(delegation: Delegation | null): AddressRecord[] {
   return delegation === null ? [] : [...delegation.records, ...delegation.fixedRecords]
+}
+
+/** Returns `read`, with what `earlier` says about the names that could not be read this time. */
+function fillUnread(read: Delegation, earlier: Delegation | null): Delegation {
+  const isUnread = (name: string): boolean => read.unreadNames.includes(name)
+  return {
+    ...read,
+    balancedNames: [...read.balancedNames, ...(earlier?.balancedNames.filter(isUnread) ?? [])],
+    fixedRecords: [
+      ...read.fixedRecords,
+      ...(earlier?.fixedRecords.filter(({ name }) => isUnread(name)) ?? []),
+    ],
+  }
 }
 
 /** Knows the hosts' public addresses, and which member is at each. */
@@ -78,19 +91,24 @@ export class AddressBook {
   listFormerHosts(): FormerHost[] {
     const { delegation, owners, expiriesMs } = this.#stored
     const nowMs = this.#core.clusterTime.calendarMs()
+    const current = [...this.listDelegated(), ...this.#core.members.list().map(getPeerHost)]
     return Object.entries(owners).flatMap(([address, { node }]) => {
       const names = listRecords(delegation).flatMap((record) =>
         record.address === address ? record.name : [],
       )
       const expiresAtMs = names.length > 0 ? null : (expiriesMs[address] ?? 0)
       const isInUse = expiresAtMs === null || expiresAtMs > nowMs
-      return isInUse && this.findMember(address) === null ? [{ address, node, names, expiresAtMs }] : []
+      const hasMoved = expiresAtMs !== null && !current.includes(address)
+      return isInUse && (hasMoved || this.findMember(address) === null)
+        ? [{ address, node, names, expiresAtMs }]
+        : []
     })
   }
 
   /** Takes over what the parent zone says now, and notes when the records that it has lost expire. */
-  setDelegation(delegation: Delegation): void {
-    if (delegation.records.length === 0) return
+  setDelegation(read: Delegation): void {
+    if (read.records.length === 0) return
+    const delegation = fillUnread(read, this.delegation)
     const nowMs = this.#core.clusterTime.calendarMs()
     const expiriesMs = pickBy({ ...this.#stored.expiriesMs }, (atMs) => atMs > nowMs) as Record<
       string,

@@ -140,8 +140,11 @@ export class DelegationMonitor {
       ...unknown.map((address) =>
         toTrouble(
           address,
-          withValues('The name server at {address} is no host of this shop.', { address }),
-          'Join that host and open its ports, or delete its records. Whoever has that address can answer for the shop.',
+          withValues('The name server {name} at {address} is no host of this shop.', {
+            name: book.delegation!.records.find((record) => record.address === address)!.name,
+            address,
+          }),
+          'Join that host and open its ports, or correct or delete its records. Whoever has that address can answer for the shop.',
         ),
       ),
     ]
@@ -159,7 +162,7 @@ export class DelegationMonitor {
         toTrouble(
           'missing',
           withValues('{node} is missing among the name servers of {zone}.', { node, zone: dns.zone }),
-          'Add an A record and an NS record for it. If they exist, open its ports 80 and 443.',
+          'Add an A record and an NS record for it. If they exist, check the address, and open its ports 80 and 443.',
           [node],
         ),
       ]

@@ -28,7 +28,7 @@ export function describeFormerHost({ address, node, names, expiresAtMs }: Former
   if (expiresAtMs === null)
     return (
       `${keep} for now, because whoever gets it could answer for the shop. Delete it from the records of ` +
-      `${formatList(names, 'and')}; then \`souk status\` on another host says how long to wait.`
+      `${formatList(names, 'and')}; the status of the remaining hosts then says how long to wait.`
     )
   // Round up, so that the address is not given up a few seconds early.
   const until = formatInstant(expiresAtMs + minuteMs)

@@ -33,6 +33,8 @@ export type Delegation = {
   readonly balancedNames: readonly string[]
   /** The addresses of the shop's other names. */
   readonly fixedRecords: readonly AddressRecord[]
+  /** The shop's names whose lookup has failed. */
+  readonly unreadNames: readonly string[]
 }
 
 /** What a node's name server tells resolvers. */

@@ -49,6 +49,7 @@ test('a delegation has the name servers’ addresses, each with the longest life
     ],
     balancedNames: ['www.shop.test'],
     fixedRecords: [{ name: 'shop.test', address: '192.0.2.1', ttlSeconds: 60 }],
+    unreadNames: [],
   })
 })
 
@@ -60,5 +61,24 @@ test.each([zone, 'a.shop.test', 'shop.test'])(
   'a failed lookup of %s gives no delegation, and not a part of it',
   async (failing) => {
     expect(await read(`${parentRecords}, ${delegation}`, { failing })).toBeNull()
+  },
+)
+
+test('a name of the shop whose lookup fails does not hide the delegation', async () => {
+  expect(await read(`${parentRecords}, ${delegation}`, { failing: 'old.test' })).toMatchObject({
+    records: { length: 3 },
+    balancedNames: ['www.shop.test'],
+    unreadNames: ['old.test'],
+  })
+})
+
+test.each([
+  ['www.shop.test', ['www.shop.test', 'old.test']],
+  ['old.test', ['www.shop.test']],
+])(
+  'a chain of CNAME records through %s is followed to its end, or to a limit',
+  async (name, balancedNames) => {
+    const records = `${parentRecords}, ${delegation}, elsewhere.test CNAME ${name}`
+    expect(await read(records)).toMatchObject({ balancedNames })
   },
 )

@@ -111,7 +111,7 @@ describe('the check of the delegation', () => {
     expect(await readTroubles(cluster)).toEqual(['n3 is missing among the name servers of nodes.shop.test.'])
     zone.nameServers = [1, 2, 3, 9]
     expect(await readTroubles(cluster, 40_000)).toEqual([
-      'The name server at 192.0.2.9 is no host of this shop.',
+      'The name server n9.shop.test at 192.0.2.9 is no host of this shop.',
     ])
     zone.nameServers = [1, 2, 3]
     expect(await readTroubles(cluster, 10_000)).toEqual([])
@@ -149,5 +149,27 @@ describe('the check of the delegation', () => {
     expect(readAdvice()).toMatch(/^Keep the address 192\.0\.2\.3 of n3 until \d{4}-/)
     await cluster.runFor(30_000)
     expect(readAdvice()).toBe('')
+  })
+
+  test('does not take a failed lookup of an alias for the deletion of its records', async () => {
+    const fixedRecords = [{ name: 'old.test', address: '192.0.2.3', ttlSeconds: 60 }]
+    const { cluster, zone } = await startDelegated(Object.assign(new SimulatedZone(), { fixedRecords }))
+    cluster.mayLog = /this node was removed/
+    const { api } = cluster.host('n1')
+    Object.assign(zone, { nameServers: [1, 2], fixedRecords: null })
+    await cluster.run(api.cluster.removeMember(cluster.host('n3').name, true))
+    await cluster.runFor(10_000)
+    expect(api.balancer.status()?.formerHosts).toMatchObject([{ names: ['old.test'], expiresAt: null }])
+  })
+
+  test('says to keep the address that a host has left until its record has expired', async () => {
+    const { cluster, zone } = await startDelegated()
+    const readStatus = () => cluster.host('n1').api.balancer.status()!
+    zone.getAddress = ({ name }) => `192.0.2.${name === 'n3' ? 33 : name.slice(1)}`
+    await cluster.runFor(70_000)
+    expect(readAnswer(cluster.host('n1'))).toBe('1 2 33')
+    expect(readStatus().formerHosts).toMatchObject([{ address: '192.0.2.3', node: 'n3', names: [] }])
+    await cluster.fastForward(300_000)
+    expect(readStatus().formerHosts).toEqual([])
   })
 })

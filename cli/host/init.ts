@@ -10,7 +10,7 @@ import { createJoinToken } from '#cli/join-tokens.ts'
 import { createBackupKey } from '#server/backup/backup-key.ts'
 import { isRecoveryFile, readRecoveryFile } from '#server/backup/recovery-file.ts'
 import { chooseCopy, type restoreFlags, type S3Flags } from '#server/flags/backup-flags.ts'
-import { UsageError, type FlagValues } from '#server/flags/command-line.ts'
+import { UsageError, type FlagValues, type Variables } from '#server/flags/command-line.ts'
 import type { NodeFlags } from '#server/flags/flags.ts'
 import { canConnect } from '#server/hosts/enrollment.ts'
 import { isShared } from '#server/hosts/host-settings.ts'
@@ -21,7 +21,7 @@ import { reconfigure } from './configure.ts'
 import type { HostCall } from './flags.ts'
 import { toChanges, type Changes, Host } from './host.ts'
 import type { Machine } from './machine.ts'
-import { findZone, formatRecords, lookUpNames, toUsualZone, type ShopNames } from './names.ts'
+import { findZone, formatRecords, lookUpNames, toBare, toUsualZone, type ShopNames } from './names.ts'
 import { changeOwner } from './ownership.ts'
 import { Preflight, withPortOf } from './preflight.ts'
 import { applySettings, toResult, type Outcome } from './service.ts'
@@ -55,6 +55,21 @@ function findRecoveryFile({ restore, recoveryFile }: InitCall['flags']): string 
 }
 
 /**
+ * Returns the settings of the shop that is taken over.
+ * @throws CliError if `domain` is that shop's, except for a `www`. Such a slip would move the shop's URL.
+ */
+function readFormerSettings(recoveryFile: string, domain: string): Variables {
+  const settings = readRecoveryFile(recoveryFile)
+  const former = URL.parse(settings['SOUK_PUBLIC_URL'] ?? '')?.hostname ?? domain
+  if (former !== domain && toBare(former) === toBare(domain))
+    throw new CliError(
+      `nothing was changed. The shop was at ${former}, to which its passkeys and webhooks belong. ` +
+        `Give --domain ${former}. To move it afterward, run \`sudo souk configure --public-url https://${domain}\``,
+    )
+  return settings
+}
+
+/**
  * Returns the settings for the first host of a shop. Stored settings are retained, so repeating `init` never
  * replaces a secret.
  *
@@ -82,7 +97,7 @@ async function planSettings(host: Host, { flags, variables }: InitCall): Promise
       : {
           ...Object.fromEntries(Object.entries(missing).filter(([name]) => !isShared(name))),
           ...host.clearShared(),
-          ...readRecoveryFile(recoveryFile),
+          ...readFormerSettings(recoveryFile, flags.domain),
         }),
     SOUK_PUBLIC_URL: `https://${flags.domain}`,
     ...toChanges(variables),
@@ -161,27 +176,48 @@ async function restoreShop(
 /**
  * Returns settings for two optional host names: the domain with or without `www` as an alias, and
  * `admin.DOMAIN` for the admin. A name is used only if it resolves, and all of its IP addresses also belong
- * to the shop's domain.
+ * to the shop's domain. With a delegated name, one such address is enough, because the bare domain also has the
+ * hosts that are no name servers.
  */
 export async function findOtherNames(
-  names: Pick<ShopNames, 'resolve'>,
+  names: Pick<ShopNames, 'resolve' | 'zone'>,
   { https, adminUrl, adminHttp }: NodeFlags,
 ): Promise<Changes> {
   if (https === null || https.files !== null) return {}
   const { name: domain, aliases, otherNames } = https
-  const bare = domain.replace(/^www\./, '')
+  const bare = toBare(domain)
   const alias = bare === domain ? `www.${domain}` : bare
   const admin = `admin.${bare}`
   const own = await names.resolve(domain)
   const isUsable = async (name: string): Promise<boolean> => {
     const addresses = otherNames.includes(name) ? [] : await names.resolve(name)
-    return addresses.length > 0 && addresses.every((address) => own.includes(address))
+    const shared = addresses.filter((address) => own.includes(address))
+    return shared.length > 0 && (names.zone !== null || shared.length === addresses.length)
   }
   const url = Object.assign(new URL(https.origin), { hostname: admin }).origin
   return {
     ...(aliases.length === 0 && (await isUsable(alias)) && { SOUK_ALIAS: alias }),
     ...((adminUrl ?? adminHttp) === null && (await isUsable(admin)) && { SOUK_ADMIN_URL: url }),
   }
+}
+
+/**
+ * Returns the delegated name that the operator has prepared for the shop, or null if there is none.
+ * @throws CliError if only the domain with `www` leads there, which suggests that `--domain` lacks the `www`.
+ */
+async function adoptZone(machine: Machine, settings: Variables, domain: string): Promise<string | null> {
+  const zone = await findZone(machine, settings)
+  if (zone === null) return null
+  const { delegation } = await lookUpNames(machine, { ...settings, SOUK_DNS_ZONE: zone })
+  const balanced = delegation?.balancedNames ?? []
+  if (!balanced.includes(domain) && balanced.includes(`www.${domain}`))
+    throw new CliError(
+      `nothing was changed. www.${domain} is a CNAME of ${zone}, but ${domain} is not, so a failed host would ` +
+        `cost a shop there visitors. Give --domain www.${domain}, to which ${domain} then redirects. ` +
+        `To have the shop at ${domain} anyway, as with an ALIAS record, add --dns-zone ${zone}`,
+    )
+  machine.report(`${zone} is delegated, so the hosts will answer for it.`)
+  return zone
 }
 
 /** Sets up a host that lacks settings or data. It also resumes a setup that was interrupted. */
@@ -196,8 +232,7 @@ async function createShop(host: Host, call: InitCall, hasData: boolean): Promise
   const planned = await planSettings(host, call)
   const settings = { ...stored, ...planned }
   const mayFindZone = !flags.copy && !settings['SOUK_DNS_ZONE'] && !('SOUK_DNS_ZONE' in call.variables)
-  const zone = mayFindZone ? await findZone(machine, settings) : null
-  if (zone !== null) machine.report(`${zone} is delegated, so the hosts will answer for it.`)
+  const zone = mayFindZone ? await adoptZone(machine, settings, flags.domain) : null
   const changes = { ...planned, ...(zone !== null && { SOUK_DNS_ZONE: zone }) }
   using preview = host.preview(changes)
   const address = await checkHost(host, preview, flags)
@@ -263,6 +298,17 @@ function adviseDelegation(
   ].join('\n')
 }
 
+/** Returns the lines that say so if the bare domain of a shop at a delegated `www` name does not redirect. */
+function adviseAlias({ SOUK_DNS_ZONE, SOUK_ALIAS }: Variables, domain: string): string[] {
+  const bare = toBare(domain)
+  if (!SOUK_DNS_ZONE || SOUK_ALIAS || bare === domain) return []
+  return [
+    '',
+    `${bare} does not redirect to the shop. Once it leads to the hosts, run:`,
+    `sudo souk configure --alias ${bare}`,
+  ]
+}
+
 /**
  * Runs `souk init`.
  * @throws CliError or UsageError
@@ -292,6 +338,7 @@ export async function init(machine: Machine, call: InitCall): Promise<CommandRes
     ...(outcome.view.isCopy || outcome.view.dns !== null
       ? []
       : ['', adviseDelegation(machine, call, outcome)]),
+    ...adviseAlias(host.settings, call.flags.domain),
     '',
     'On each other host, run this within an hour:',
     '',

@@ -16,7 +16,7 @@ import { reconfigure } from './configure.ts'
 import type { HostCall } from './flags.ts'
 import { nameLengthMax, toChanges, type Changes, Host } from './host.ts'
 import type { Machine } from './machine.ts'
-import { formatRecords } from './names.ts'
+import { adviseRecords } from './names.ts'
 import { Preflight, withPortOf, type DomainAddresses } from './preflight.ts'
 import { applySettings, toResult, type Outcome } from './service.ts'
 
@@ -92,7 +92,7 @@ async function enroll(host: Host, token: JoinToken, { flags, variables }: HostCa
   // Below, the member tests this host's web ports by connecting to them. Give it only addresses of the IP
   // version (4 or 6) over which this host reached it, because it may not support the other version.
   const own = domain.own.filter((one) => isIPv6(one) === isIPv6(enrollment.observedHost))
-  const { zone, delegated } = await preflight.lookUpNames()
+  const { zone, delegation, delegated } = await preflight.lookUpNames()
   const [outbound, inbound] = await Promise.all([
     findUnreachable(members.flatMap(({ alive, p2p }) => (alive ? [p2p] : []))),
     client.findUnreachable([
@@ -118,10 +118,15 @@ async function enroll(host: Host, token: JoinToken, { flags, variables }: HostCa
   preflight.finish()
   const hasFewNameServers =
     delegated.filter((one) => isIPv6(one) === isIPv6(ownPeerHost)).length < nameServersWanted
-  if (zone !== null && hasFewNameServers && !domain.own.some((one) => delegated.includes(one)))
+  if (
+    zone !== null &&
+    delegation !== null &&
+    hasFewNameServers &&
+    !domain.own.some((one) => delegated.includes(one))
+  )
     host.machine.report(
-      `Add these records, so that this host answers for ${zone} too:\n` +
-        formatRecords(zone, { node: name, addresses: domain.own }),
+      'This host should be a name server too. ' +
+        adviseRecords(zone, delegation, { node: name, addresses: domain.own }),
     )
   return { ...changes, SOUK_NAME: name, SOUK_P2P_PUBLIC: address }
 }

@@ -4,6 +4,7 @@ import { isIPv6 } from 'node:net'
 import { formatTable } from '#cli/terminal.ts'
 import type { Delegation } from '#node/ops/balancer/port.ts'
 import type { Variables } from '#server/flags/command-line.ts'
+import { formatList } from '#util/format-list.ts'
 import type { Machine } from './machine.ts'
 
 /** Returns the name for which a node with these settings serves HTTPS, or null if it does not. */
@@ -23,7 +24,8 @@ export type ShopNames = {
   readonly resolve: (name: string) => Promise<readonly string[]>
 }
 
-const toBare = (domain: string): string => domain.replace(/^www\./, '')
+/** Returns a domain without its `www`. */
+export const toBare = (domain: string): string => domain.replace(/^www\./, '')
 
 /** Returns the name that the guide delegates for a domain, such as `nodes.shop.example`. */
 export function toUsualZone(domain: string): string {
@@ -64,6 +66,33 @@ export async function findZone(machine: Machine, settings: Variables): Promise<s
     if (delegation && delegation.nameServers.length > 0 && delegation.balancedNames.length > 0) return zone
   }
   return null
+}
+
+/**
+ * Says where the NS records lead, so that the operator sees a mistyped address, as in `nodes.shop.example is
+ * delegated to a.shop.example (192.0.2.1)`.
+ */
+function describeDelegation(zone: string, { nameServers, records }: Delegation): string {
+  const servers = nameServers.map((name) => {
+    const addresses = records.flatMap((record) => (record.name === name ? record.address : []))
+    return `${name} (${addresses.join(', ') || 'no address'})`
+  })
+  return servers.length === 0
+    ? `${zone} has no NS record`
+    : `${zone} is delegated to ${formatList(servers, 'and')}`
+}
+
+/** Says what to do about a host that is no name server of `zone`. The last lines are the host's records. */
+export function adviseRecords(
+  zone: string,
+  delegation: Delegation,
+  host: Parameters<typeof formatRecords>[1],
+): string {
+  const advice =
+    delegation.nameServers.length === 0
+      ? 'Add'
+      : 'If one of those is meant to be this host, correct its address. Otherwise add'
+  return `${describeDelegation(zone, delegation)}. ${advice} these records:\n${formatRecords(zone, host)}`
 }
 
 /**

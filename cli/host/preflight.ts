@@ -16,7 +16,15 @@ import { seePage } from '#util/pages.ts'
 import type { CheckName } from './flags.ts'
 import { backupDirectory } from './host.ts'
 import type { Machine } from './machine.ts'
-import { findDomain, formatRecords, listNames, lookUpNames, toUsualZone, type ShopNames } from './names.ts'
+import {
+  adviseRecords,
+  findDomain,
+  formatRecords,
+  listNames,
+  lookUpNames,
+  toUsualZone,
+  type ShopNames,
+} from './names.ts'
 
 const clockToleranceMs = 30_000
 const probeTimeoutMs = 2_500
@@ -168,9 +176,17 @@ export class Preflight {
       failDns(`the parent zone of ${zone} does not answer. Allow outgoing DNS queries, to UDP port 53.`)
     else if (!own.some((address) => balanced.includes(address)))
       failDns(
-        `${zone} is not delegated to this host. Add these records; ${behindNat}:\n${formatRecords(zone, host)}`,
+        `${zone} is not delegated to this host. ${adviseRecords(zone, delegation, host)}\n    ` +
+          (delegation.nameServers.length === 0
+            ? "If the shop is to have fixed records instead, give --dns-zone ''."
+            : 'Behind NAT, forward ports 80, 443 and 53. If this host still can’t reach its own public ' +
+              'address, give that address in --p2p-public.'),
       )
-    else if (found.length === 0) failDns(`${domain} has no public address. Make it a CNAME of ${zone}.`)
+    else if (found.length === 0)
+      failDns(
+        `${domain} has no public address. Make it a CNAME of ${zone}. ` +
+          'If it has an ALIAS record, which has no address until a host runs, skip this check.',
+      )
     return { own, others: all.filter((address) => !own.includes(address)) }
   }
 
@@ -184,6 +200,11 @@ export class Preflight {
       (name, index) => delegation?.balancedNames.includes(name) || cached[index] === zone,
     )
     if (delegation === null) this.fail('dns', `the parent zone of ${zone} does not answer.`)
+    else if (delegation.unreadNames.length > 0)
+      this.fail(
+        'dns',
+        `the lookup of ${delegation.unreadNames.join(', ')} fails, so ${zone} may still be in use.`,
+      )
     else if (names.length > 0)
       this.fail(
         'dns',

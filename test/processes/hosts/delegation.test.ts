@@ -18,6 +18,7 @@ function delegate(...addresses: string[]): Delegation {
     records,
     balancedNames: ['shop.localhost'],
     fixedRecords: [],
+    unreadNames: [],
   }
 }
 
@@ -29,7 +30,7 @@ test(
     records.length = 0
     a.machine.readDelegation = async (name) => (name === zone ? delegate('127.0.42.2') : null)
     await expect(a.init({}, { SOUK_DNS: `127.0.42.1:${port + 4}` })).rejects.toThrow(
-      /not delegated to this host.*\n +debian\.shop\.localhost\. +A +PUBLIC_ADDRESS\n +nodes\.shop\.localhost\. +NS +debian\.shop\.localhost\.\n/,
+      /not delegated to this host.*ns0\.shop\.localhost \(127\.0\.42\.2\).*correct its address.*\n +debian\.shop\.localhost\. +A +PUBLIC_ADDRESS\n +nodes\.shop\.localhost\. +NS +debian\.shop\.localhost\.\n/,
     )
   },
 )
@@ -60,3 +61,13 @@ test(
     )
   },
 )
+
+test('`souk init` asks if only the domain with www leads to the delegated name', requirements, async () => {
+  const { a } = await createHosts()
+  a.machine.readDelegation = async () => ({
+    ...delegate('127.0.42.1'),
+    balancedNames: ['www.shop.localhost'],
+  })
+  await expect(a.init()).rejects.toThrow(/Give --domain www\.shop\.localhost,.*add --dns-zone nodes\./)
+  expect(a.files.stored).toEqual({})
+})

@@ -88,6 +88,9 @@ test(
     expect(existsSync(b.machine.configDirectory)).toBe(false)
     await expect(b.init({ restore, takeOver: true })).rejects.toThrow('is encrypted')
     const recoveryFile = a.files.settings['SOUK_RECOVERY_FILE']!
+    await expect(
+      b.init({ restore, recoveryFile, takeOver: true, domain: 'www.shop.localhost' }),
+    ).rejects.toThrow('Give --domain shop.localhost.')
     await b.init({ restore, recoveryFile, takeOver: true })
     for (const name of ['cluster-secret', 'admin-token', 'backup-key'])
       expect(b.files.readFile(name)).toBe(a.files.readFile(name))

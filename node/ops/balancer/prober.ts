@@ -10,12 +10,19 @@ const pause = { msMin: 1_000, msPerAddress: 150 }
  * the only host that seems to is the dead primary, until its probe has timed out.
  */
 const electionMs = 5_000
+/**
+ * For how long a result counts after its probe has begun, besides the pause. That covers two probes that time
+ * out. A result gets older only if this process has stalled, and the host may have failed since.
+ */
+const resultLifeMs = 4_000
 
 type Probe = {
   isRunning: boolean
   /** The monotonic time at which the latest probe ended, or null before the first has. */
   endedAtMs: number | null
   result: ProbeResult | null
+  /** The monotonic time at which `result` stops counting. */
+  expiresAtMs: number
   tookOrdersAtMs: number
 }
 
@@ -41,13 +48,19 @@ export class Prober {
   /** Starts the probes that are due. */
   poll(): void {
     const addresses = this.#book.list()
-    const dueMs =
-      this.#core.clock.monotonicMs() - Math.max(pause.msMin, addresses.length * pause.msPerAddress)
+    const pauseMs = Math.max(pause.msMin, addresses.length * pause.msPerAddress)
+    const dueMs = this.#core.clock.monotonicMs() - pauseMs
     for (const address of this.#probes.keys()) if (!addresses.includes(address)) this.#probes.delete(address)
     for (const address of addresses) {
-      const initial = { isRunning: false, endedAtMs: null, result: null, tookOrdersAtMs: -Infinity }
+      const initial = {
+        isRunning: false,
+        endedAtMs: null,
+        result: null,
+        expiresAtMs: 0,
+        tookOrdersAtMs: -Infinity,
+      }
       const probe = this.#probes.getOrInsert(address, initial)
-      if (!probe.isRunning && (probe.endedAtMs ?? -Infinity) <= dueMs) void this.#run(address, probe)
+      if (!probe.isRunning && (probe.endedAtMs ?? -Infinity) <= dueMs) void this.#run(address, probe, pauseMs)
     }
   }
 
@@ -55,8 +68,8 @@ export class Prober {
   listResponses(): Sighting[] {
     const nowMs = this.#core.clock.monotonicMs()
     const members = new Set<string>(this.#core.members.list().map(({ node }) => node))
-    return [...this.#probes].flatMap(([address, { result, tookOrdersAtMs }]) => {
-      if (result === null || !members.has(result.node)) return []
+    return [...this.#probes].flatMap(([address, { result, expiresAtMs, tookOrdersAtMs }]) => {
+      if (result === null || nowMs > expiresAtMs || !members.has(result.node)) return []
       const isElecting = result.state === 'ready' && nowMs - tookOrdersAtMs < electionMs
       return [{ address, node: result.node, state: isElecting ? 'takes-orders' : result.state }]
     })
@@ -67,14 +80,18 @@ export class Prober {
    * NATs don't let a host reach its own public address.
    */
   listSightings(): Sighting[] {
-    const { selfId, nodeConfig } = this.#core
+    const { clock, selfId, nodeConfig } = this.#core
     const responses = this.listResponses()
     const isReached = (address: string): boolean =>
       responses.some(
         (seen) => seen.node === nodeConfig.node && seen.address.includes(':') === address.includes(':'),
       )
-    const unreached = [...this.#probes].flatMap(([address, { result }]) =>
-      result === null && this.#book.findMember(address)?.id === selfId && !isReached(address) ? address : [],
+    const unreached = [...this.#probes].flatMap(([address, { result, expiresAtMs }]) =>
+      (result === null || clock.monotonicMs() > expiresAtMs) &&
+      this.#book.findMember(address)?.id === selfId &&
+      !isReached(address)
+        ? address
+        : [],
     )
     return [
       ...responses,
@@ -88,12 +105,14 @@ export class Prober {
     return primaryTracker.primaryForClients() === null ? 'ready' : 'takes-orders'
   }
 
-  async #run(address: string, probe: Probe): Promise<void> {
+  async #run(address: string, probe: Probe, pauseMs: number): Promise<void> {
+    const startedAtMs = this.#core.clock.monotonicMs()
     probe.isRunning = true
     probe.result = await this.#dns.probe(address)
+    probe.expiresAtMs = startedAtMs + pauseMs + resultLifeMs
     probe.isRunning = false
     probe.endedAtMs = this.#core.clock.monotonicMs()
-    if (probe.result?.state === 'takes-orders') probe.tookOrdersAtMs = probe.endedAtMs
+    if (probe.result?.state === 'takes-orders') probe.tookOrdersAtMs = startedAtMs
     this.#hasProbedAll ||= this.#probes.values().every(({ endedAtMs }) => endedAtMs !== null)
   }
 }

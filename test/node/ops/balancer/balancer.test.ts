@@ -65,6 +65,15 @@ describe('the answer', () => {
     expect(await watch(cluster, 'n3')).toEqual(['none', '3, late'])
   })
 
+  test('does not get a dead host back from what a stalled node saw before its stall', async () => {
+    const { cluster } = await startDelegated(usePeerAddresses(new SimulatedZone()), { nodes: 5 })
+    cluster.network.pause(cluster.host('n4').id)
+    cluster.host('n5').kill({ dark: true })
+    await cluster.runFor(15_000)
+    cluster.network.resume(cluster.host('n4').id)
+    expect(await watch(cluster, 'n1')).toEqual(['1 2 3', '1 2 3 4'])
+  })
+
   test('leaves out a drained host', async () => {
     const { cluster } = await startDelegated()
     await cluster.setDraining(cluster.host('n2'), true)

@@ -223,8 +223,10 @@ export const createOrder = command('order.create', {
   prepare: (rows, { draft }, clock) => rows.products.preloadInSlices(draft.lines, clock),
   apply(tables: OrderRows, body, position): Changed {
     const known = tables.orders.get(body.id)
-    // An order from before feature level 5 has only the first part of the hash.
-    if (known?.bodyHash && body.hash.startsWith(known.bodyHash)) return succeeded(omitPersonalData(known))
+    // A node that does not know of feature level 5 yet sends only the first part of the hash. That may have been
+    // the node of the first request, or that of the retry.
+    if (known?.bodyHash && (body.hash.startsWith(known.bodyHash) || known.bodyHash.startsWith(body.hash)))
+      return succeeded(omitPersonalData(known))
     if (known !== null)
       return failed('key-reused', 'this Idempotency-Key was used for another order', { order: known.id })
     const draft = { ...body.draft, edit: undefined }

@@ -1,6 +1,6 @@
 /** Staff create, edit and exchange orders. The simulator checks the books after random sequences of these. */
 
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import type { Draft } from '#features/staff-orders/node/draft.ts'
 import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
@@ -67,6 +67,14 @@ describe('creating an order', () => {
     expect(first).toMatchObject({ id: second.id, number: 'S-000001', total: 1_765 })
     expect(count()).toEqual([3, 4, 1])
     await expect(create({ lines: [lamps(1)] }, 'k')).rejects.toMatchObject({ code: 'key-reused' })
+  })
+
+  test('a retry is recognized at a node that has yet to learn the cluster’s feature level', async () => {
+    const { cluster, create } = await startShop()
+    const { id } = await create({ lines: [lamps(1)] }, 'k')
+    const { log } = cluster.primary!.parts
+    vi.spyOn(log, 'supports').mockImplementation(({ level }) => level < 5)
+    expect(await create({ lines: [lamps(1)] }, 'k')).toMatchObject({ id })
   })
 
   test.each<[Draft, string]>([

@@ -134,6 +134,30 @@ function deductTax(row: Row, { readings }: RecordedShop): Row {
   return { ...row, 'Item unit value': format(1), 'Item total value': format(Number(row['Item quantity'])) }
 }
 
+type Document = { readonly number: string; readonly kind: string; readonly orderNumber: string }
+type ShippedOrder = PricedOrder & {
+  readonly lines: readonly { tax: Money }[]
+  readonly tax: Money
+  readonly shipping: { readonly price: Money } | null
+  readonly current?: { readonly shipping: { readonly price: Money } | null }
+}
+
+/** Adds the postage with its tax, and the number of the order's newest invoice, to a row of the carrier's file. */
+function addPostage(row: Row, shop: RecordedShop): Row {
+  if (!row['Item quantity']) return { ...row, 'Shipping paid': '', 'Invoice number': '' }
+  const orders = shop.readings.map(({ answer }) => answer.body as Partial<ShippedOrder> | null)
+  const order = orders.find((one) => one?.lines && one.number === row['Reference']) as ShippedOrder
+  const ordered = order.shipping?.price.amount ?? 0
+  const left = (order.current ?? order).shipping?.price.amount ?? 0
+  const lines: readonly { tax: Money }[] = order.lines
+  const tax = order.pricesIncludeTax ? 0 : order.tax.amount - sumBy(lines, (line) => line.tax.amount)
+  const cents = left === 0 ? 0 : left + Math.round((tax * left) / ordered)
+  const invoice = (findBody(shop, 'invoices?limit=100') as Document[]).find(
+    ({ kind, orderNumber }) => kind === 'invoice' && orderNumber === order.number,
+  )
+  return { ...row, 'Shipping paid': (cents / 100).toFixed(2), 'Invoice number': invoice?.number ?? '' }
+}
+
 /** The changes that were made on purpose. */
 export const intendedChanges: readonly Change[] = [
   {
@@ -173,6 +197,14 @@ export const intendedChanges: readonly Change[] = [
     apply: (csv: Csv, shop) => ({
       ...csv,
       rows: csv.rows.map((row) => (row['Item SKU'] ? deductTax(row, shop) : row)),
+    }),
+  },
+  {
+    name: 'the customs data have the postage and the number of the invoice',
+    paths: /customs=true$/,
+    apply: (csv: Csv, shop) => ({
+      columns: [...csv.columns, 'Shipping paid', 'Invoice number'],
+      rows: csv.rows.map((row) => addPostage(row, shop)),
     }),
   },
   {

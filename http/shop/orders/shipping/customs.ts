@@ -89,8 +89,13 @@ export function listMissing(item: CustomsItem) {
 /** Returns what the customer pays for an order's shipping, with surcharges and tax, and less what was credited. */
 function formatPostage(order: OrderRecord, digits: number) {
   const { quote } = getCurrent(order)
-  const tax = quote.pricesIncludeTax ? 0 : allocateTaxes(quote).shipping
-  return { value: formatPrice(sumBy(quote.shipping, ({ amount }) => amount) + tax, digits) }
+  // Take the tax from the rate. The order's tax also falls with a credit that does not concern the shipping.
+  const gross = sumBy(quote.shipping, ({ amount, rate }) =>
+    quote.pricesIncludeTax
+      ? amount
+      : scale(amount, wholePercent + parsePercent(rate), wholePercent, quote.amountStep),
+  )
+  return { value: formatPrice(gross, digits) }
 }
 
 /**

@@ -252,7 +252,7 @@ function rowHtml(row: StockRow, at: number, hasFocus: boolean, options: TableOpt
       ${fieldError(`error-${at}`, row.error)}
     </th>
     <td>
-      ${hidden({ [`${prefix}variant.${at}`]: variant, [`${prefix}seen.${at}`]: JSON.stringify(level), [`${prefix}committed.${at}`]: committed?.toString(), ...kept })}
+      ${hidden({ [`${prefix}variant.${at}`]: variant, [`${prefix}seen.${at}`]: JSON.stringify(level), [`${prefix}committed.${at}`]: level === null ? undefined : committed?.toString(), ...kept })}
       ${quantity}
     </td>
     ${figure(t('Committed'), committed)}

@@ -5,7 +5,7 @@ import { CachedMax } from '#node/core/sqlite/cached-max.ts'
 import { Table } from '#node/core/state/table.ts'
 import { variantsMax } from '#node/shop/catalog/variant.ts'
 import { Emitter } from '#util/emitter.ts'
-import { variantIdSchema } from '#util/id-schemas.ts'
+import { text, variantIdSchema } from '#util/id-schemas.ts'
 import type { LogIndex, VariantId } from '#util/ids.ts'
 import { LruMap } from '#util/lru.ts'
 import { canSell, getBackorderThreshold, isLow, type StockLevel } from './stock.ts'
@@ -19,7 +19,7 @@ const rowSchema = z.object({
   backorderThreshold: z.int().min(0).nullable(),
   isLow: z.literal([0, 1]),
   /** The ids of the stores that have units, joined by spaces. An older node sends none. */
-  stores: z.string().optional(),
+  stores: text().optional(),
   revision: z.int().min(0),
 })
 type Row = z.infer<typeof rowSchema>

@@ -14,8 +14,7 @@ export const storeNameLengthMax = 60
 /**
  * The id of a store, such as `hamburg`. Orders, rates and programs name the store by it, so it never changes.
  */
-export const storeIdSchema = z
-  .string()
+export const storeIdSchema = text()
   .max(storeNameLengthMax)
   .regex(/^[a-z0-9]+(?:-[a-z0-9]+)*$/, 'use lowercase letters, digits and hyphens')
 /** The id of a store. Where a store is optional, none means the main stock. */

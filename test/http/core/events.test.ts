@@ -12,7 +12,7 @@ const draft = () => null
 
 // A node starts without a format, so that a feature can be taken out.
 test('every event type has a feature that defines its JSON format', () => {
-  const subjects = features.flatMap(({ events }) => events?.subject ?? [])
+  const subjects = features.flatMap(({ events }) => events ?? []).map(({ subject }) => subject)
   const missing = eventTypes.filter((type) => !subjects.some((subject) => type.startsWith(`${subject}.`)))
   expect(missing).toEqual([])
 })

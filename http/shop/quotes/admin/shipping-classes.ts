@@ -28,7 +28,7 @@ import {
   type ShippingClasses,
 } from '#node/shop/quotes/shipping-classes.ts'
 import type { ShippingRate } from '#node/shop/quotes/shipping.ts'
-import { conflict, notFound, SoukError } from '#util/errors.ts'
+import { conflict, notFound, SoukError, requireFound } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
 import { listLegs, listLostMethods, routesInput } from './class-routes.ts'
 import { sampleInput, withLiveSample } from './class-sample.ts'
@@ -194,9 +194,13 @@ export const shippingClassPages = [
   ...editor.routes({ read: 'settings:read', write: 'settings:write' }),
   writer.post(`${toEditPath(':id')}/delete`, editor.remove),
   ...[addPath, toEditPath(':id')].map((path) =>
-    writer.post(`${path}/sample`, async (visit) =>
-      editor.render({ ...visit, stored: load(visit) }, { typed: await readForm(visit.context), message: '' }),
-    ),
+    writer.post(`${path}/sample`, async (visit) => {
+      const stored =
+        path === addPath
+          ? null
+          : requireFound(load(visit), t('there is no such {noun}', { noun: t('shipping class') }))
+      return await editor.render({ ...visit, stored }, { typed: await readForm(visit.context), message: '' })
+    }),
   ),
 ]
 

@@ -162,7 +162,7 @@ test('a voter’s removal completes only after another member has its vote, even
   const both = await cluster.run(Promise.all(results))
   expect(both).toEqual([
     [other.id, 'removed'],
-    [other.id, 'not-found'],
+    [other.id, 'removed'],
   ])
   only.kill({ dark: true })
   await cluster.waitFor('a primary', () => cluster.primary === other)

@@ -48,7 +48,7 @@ test('a wiped node that was marked as replaceable regains its name and its vote,
   const live = cluster.run(control.patchMember(lost.name, { replaceable: true }))
   await expect(live).rejects.toMatchObject({
     code: 'conflict',
-    message: `${lost.name} is alive; stop it first`,
+    message: `the node ${lost.name} is alive; stop it first`,
   })
   const before = lost.id
   lost.wipe(lost.nodeConfig.join)

@@ -57,6 +57,24 @@ describe('a scanner', needs(chromium), () => {
     return await page.locator('#scan-status').innerText()
   }
 
+  /**
+   * Returns a function that sends a code with the timing of a scanner. Each key has its own timestamp, because a
+   * busy machine pauses between Playwright's keys, and the page takes a pause for the start of another code.
+   */
+  async function attachScanner(page: Page): Promise<(code: string) => Promise<void>> {
+    const session = await page.context().newCDPSession(page)
+    const enter = { key: 'Enter', text: '\r', windowsVirtualKeyCode: 13 }
+    return async (code) => {
+      const startMs = Date.now() - code.length
+      for (const [at, key] of [...Array.from(code, (text) => ({ key: text, text })), enter].entries())
+        await session.send('Input.dispatchKeyEvent', {
+          type: 'keyDown',
+          ...key,
+          timestamp: (startMs + at) / 1_000,
+        })
+    }
+  }
+
   /** Runs a step that leads to another page, and waits for that page. */
   async function leave(page: Page, step: Promise<unknown>): Promise<void> {
     await Promise.all([page.waitForEvent('load'), step])
@@ -86,11 +104,12 @@ describe('a scanner', needs(chromium), () => {
     expect(requests).toEqual([])
     expect(await findings(page)).toEqual([])
     // Only the server knows the items that are not in the order. The packed units stay counted.
-    for (const code of [`0${barcodes['TEE-Y']}`, 'tee-z']) {
-      await leave(page, page.keyboard.type(`${code}\n`))
-      expect(await page.locator('.refused').innerText()).toContain(`${code} is an item, and no label`)
-      expect(await scan(page, order.number)).toContain('Scan the label')
-    }
+    const item = `0${barcodes['TEE-Y']}`
+    await leave(page, page.keyboard.type(`${item}\n`))
+    expect(await page.locator('.refused').innerText()).toContain(`${item} is an item, and no label`)
+    expect(await scan(page, order.number)).toContain('Scan the label')
+    // A code without a digit is no tracking number, so the page refuses it by itself.
+    expect(await scan(page, 'tee-z')).toBe('tee-z is not to be packed for this order.')
     await leave(page, page.keyboard.type('00340434161094042557\n'))
     expect(await order.read()).toMatchObject({
       status: 'shipped',
@@ -182,10 +201,11 @@ describe('a scanner', needs(chromium), () => {
         '[name=url]',
         'form.shipped button',
       ]
+      const scanHere = await attachScanner(page)
       let clicks = 0
       const scanElsewhere = async (code: string): Promise<void> => {
         await page.locator(others[(clicks += 1) % others.length]!).focus()
-        await page.keyboard.type(`${code}\n`)
+        await scanHere(code)
       }
       const status = page.locator('#scan-status')
       for (let at = 10; at < 30; at += 1) {
@@ -196,7 +216,7 @@ describe('a scanner', needs(chromium), () => {
         expect(await status.innerText()).toBe('UNKNOWN-1 is not to be packed for this order.')
         // A person types a quantity, and scans the next item without leaving the field.
         await page.getByLabel('Quantity of Goods – CAP').fill('1')
-        await page.keyboard.type(`${barcodes.MUG}\n`)
+        await scanHere(barcodes.MUG)
         expect(await status.innerText()).toContain('All items are packed')
         await page.fill('[name=carrier]', '')
         await page.keyboard.type(`DPD${order.number}\n`)

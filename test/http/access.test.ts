@@ -215,9 +215,8 @@ describe('the cluster', () => {
     expect((await fetchFrom(app, '/readyz?orders')).status).toBe(200)
     const sentence = 'Orders are waiting: 1 of 3 voters is alive. Start n2 or n3.'
     const { cluster } = app.node
-    const view = cluster.view()
     const condition = { state: 'waiting', sentence, remedy: null, troubles: [] } as const
-    cluster.view = () => ({ ...view, condition })
+    cluster.health = () => condition
     expect((await fetchFrom(app, '/readyz')).status).toBe(200)
     for (const query of ['?orders', '?orders=1']) {
       const waiting = await fetchFrom(app, `/readyz${query}`)

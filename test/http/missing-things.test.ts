@@ -64,6 +64,7 @@ const inputs: [RegExp, object][] = [
   [/^POST \/admin.*\/decline$/, { [`message-${unknownOrder}`]: 'No' }],
   [/^POST \/admin\/orders\/:id(\/pack|\/refund)?$/, { status: 'shipped', revision: '1', key: 'k' }],
   [/^POST \/admin\/products\//, { baseVersion: '1', version: '1', to: '1' }],
+  [/^POST \/admin.*\/arrival$/, { hasArrived: 'true' }],
   [/^POST .*\/notes$/, { text: 'Call back' }],
   [/^POST .*\/move$/, { position: '1' }],
 ]

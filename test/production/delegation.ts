@@ -168,6 +168,15 @@ await optional('dig and Zonemaster find no fault in the name servers', async () 
   assert.doesNotMatch(report, /ERROR|CRITICAL/)
 })
 
+// This step comes before any outage, because Unbound avoids a name server for 15 minutes after one.
+await optional('A host that reaches no other host makes no lookup fail', async () => {
+  const others = `{ ${a.address}, ${b.address} }`
+  await c.setFirewall(`ip saddr ${others} drop`, `ip daddr ${others} drop`)
+  await watchResolvers([c], () => sleep(140_000))
+  await c.setFirewall()
+  await waitForAll()
+})
+
 const faults = {
   silent: { begin: (host: Host) => host.setPlugged(false), end: (host: Host) => host.setPlugged(true) },
   hung: { begin: (host: Host) => host.setFrozen(true), end: (host: Host) => host.setFrozen(false) },
@@ -246,14 +255,6 @@ await optional('The last survivor is heard while two hosts are silent', async ()
   assert((await watchResolvers([a, b], () => sleep(60_000))) <= 1.5 * listedMsMax)
   await sh(`curl -fsS -m 5 --cacert root.pem ${urls.delegated}`)
   await Promise.all([a, b].map((host) => host.setPlugged(true)))
-  await waitForAll()
-})
-
-await optional('A host that reaches no other host gets few of the lookups', async () => {
-  const others = `{ ${a.address}, ${b.address} }`
-  await c.setFirewall(`ip saddr ${others} drop`, `ip daddr ${others} drop`)
-  await watchResolvers([c], () => sleep(140_000))
-  await c.setFirewall()
   await waitForAll()
 })
 

@@ -59,7 +59,7 @@ async function startFirefox(): Promise<Visit> {
     readFileSync(join(directory, 'firefox.log'), 'utf8').includes('listening'),
   )
   const socket = new WebSocket('ws://127.0.0.1:9222/session')
-  const replies = new EventEmitter()
+  const replies = new EventEmitter().setMaxListeners(0)
   socket.addEventListener('message', ({ data }) => {
     const reply = JSON.parse(data as string)
     replies.emit(`reply ${reply.id}`, reply)

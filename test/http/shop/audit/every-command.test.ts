@@ -151,6 +151,13 @@ test('every kind of audited command adds a readable entry to the audit log that 
       await node.withdrawals.requestReturn({ id: orderId(8), order: shipped.id, statement, items, days: 30 })
       await node.withdrawals.decline(orderId(8), 'No')
     },
+    'withdrawal.mark-arrival': async () => {
+      const shipped = await node.orders.change((await orderOnDelivery()).id, { to: 'shipped' })
+      const statement = { name: 'Ada', email: contact.email, order: 'x' }
+      const items = [{ line: 0, quantity: 1, reason: 'other' } as const]
+      await node.withdrawals.requestReturn({ id: orderId(80), order: shipped.id, statement, items, days: 30 })
+      await node.withdrawals.markArrival(orderId(80), true)
+    },
     'currency.put': { change: zloty },
     'currency.delete': { code: zloty.code },
     'gift-card.issue': {

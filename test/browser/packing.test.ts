@@ -8,6 +8,7 @@ import { needs } from '#test/harness/requirements.ts'
 import { contact } from '#test/http/shop/mail/mailbox.ts'
 import { findings } from './axe.ts'
 import { chromium } from './browser.ts'
+import { sendKeys } from './scanner.ts'
 import { logInToAdmin, visitedShop } from './visited-shop.ts'
 
 const shots = process.env['SOUK_SHOTS']
@@ -19,6 +20,8 @@ const barcodes = {
   'CAP-Y': null,
   SOAP: '012345000065',
 }
+
+const sendCode = (page: Page, code: string) => sendKeys(page, `${code}\n`)
 
 describe('a scanner', needs(chromium), () => {
   const shop = visitedShop(async (app) => {
@@ -53,26 +56,8 @@ describe('a scanner', needs(chromium), () => {
 
   /** Scans a code, and returns what the page then says. */
   async function scan(page: Page, code: string): Promise<string> {
-    await page.keyboard.type(`${code}\n`)
+    await sendCode(page, code)
     return await page.locator('#scan-status').innerText()
-  }
-
-  /**
-   * Returns a function that sends a code with the timing of a scanner. Each key has its own timestamp, because a
-   * busy machine pauses between Playwright's keys, and the page takes a pause for the start of another code.
-   */
-  async function attachScanner(page: Page): Promise<(code: string) => Promise<void>> {
-    const session = await page.context().newCDPSession(page)
-    const enter = { key: 'Enter', text: '\r', windowsVirtualKeyCode: 13 }
-    return async (code) => {
-      const startMs = Date.now() - code.length
-      for (const [at, key] of [...Array.from(code, (text) => ({ key: text, text })), enter].entries())
-        await session.send('Input.dispatchKeyEvent', {
-          type: 'keyDown',
-          ...key,
-          timestamp: (startMs + at) / 1_000,
-        })
-    }
   }
 
   /** Runs a step that leads to another page, and waits for that page. */
@@ -105,12 +90,12 @@ describe('a scanner', needs(chromium), () => {
     expect(await findings(page)).toEqual([])
     // Only the server knows the items that are not in the order. The packed units stay counted.
     const item = `0${barcodes['TEE-Y']}`
-    await leave(page, page.keyboard.type(`${item}\n`))
+    await leave(page, sendCode(page, item))
     expect(await page.locator('.refused').innerText()).toContain(`${item} is an item, and no label`)
     expect(await scan(page, order.number)).toContain('Scan the label')
     // A code without a digit is no tracking number, so the page refuses it by itself.
     expect(await scan(page, 'tee-z')).toBe('tee-z is not to be packed for this order.')
-    await leave(page, page.keyboard.type('00340434161094042557\n'))
+    await leave(page, sendCode(page, '00340434161094042557'))
     expect(await order.read()).toMatchObject({
       status: 'shipped',
       shipment: { tracking: '00340434161094042557' },
@@ -184,7 +169,7 @@ describe('a scanner', needs(chromium), () => {
     await scan(page, order.number)
     expect(await scan(page, '01040063813339311728033110AB12')).toContain('Take the extra unit out')
     expect(await scan(page, 'UPS')).toContain('is not to be packed')
-    await leave(page, page.keyboard.type(`https://id.gs1.org/01/00${barcodes.MUG}/10/A\n`))
+    await leave(page, sendCode(page, `https://id.gs1.org/01/00${barcodes.MUG}/10/A`))
     expect(await page.locator('.refused').innerText()).toContain('is an item, and no label')
     expect(await order.read()).toMatchObject({ status: 'placed' })
   })
@@ -201,11 +186,10 @@ describe('a scanner', needs(chromium), () => {
         '[name=url]',
         'form.shipped button',
       ]
-      const scanHere = await attachScanner(page)
       let clicks = 0
       const scanElsewhere = async (code: string): Promise<void> => {
         await page.locator(others[(clicks += 1) % others.length]!).focus()
-        await scanHere(code)
+        await sendCode(page, code)
       }
       const status = page.locator('#scan-status')
       for (let at = 10; at < 30; at += 1) {
@@ -216,7 +200,7 @@ describe('a scanner', needs(chromium), () => {
         expect(await status.innerText()).toBe('UNKNOWN-1 is not to be packed for this order.')
         // A person types a quantity, and scans the next item without leaving the field.
         await page.getByLabel('Quantity of Goods – CAP').fill('1')
-        await scanHere(barcodes.MUG)
+        await sendCode(page, barcodes.MUG)
         expect(await status.innerText()).toContain('All items are packed')
         await page.fill('[name=carrier]', '')
         await page.keyboard.type(`DPD${order.number}\n`)

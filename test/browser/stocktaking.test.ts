@@ -9,10 +9,11 @@ import { needs } from '#test/harness/requirements.ts'
 import { fillStockroom, jacketBarcode, order, readQuantity } from '#test/http/shop/stock/stockroom.ts'
 import { findings } from './axe.ts'
 import { chromium, launchBrowser, newPage } from './browser.ts'
+import { sendKeys } from './scanner.ts'
 import { logInToAdmin, visitedShop } from './visited-shop.ts'
 
 const shots = process.env['SOUK_SHOTS']
-const scan = (page: Page, code: string, times = 1) => page.keyboard.type(`${code}\n`.repeat(times))
+const scan = (page: Page, code: string, times = 1) => sendKeys(page, `${code}\n`.repeat(times))
 const expectStatus = (page: Page, text: string) => page.locator('#scan-status').getByText(text).waitFor()
 
 test(
@@ -73,17 +74,14 @@ describe('the stock pages', needs(chromium), () => {
 
   test('take the scans of a slow scanner in any field, with Enter or Tab', { timeout: 60_000 }, async () => {
     const { page } = await shop.visit()
-    const scanSlowly = async (code: string, end: string): Promise<void> => {
-      await page.keyboard.type(code, { delay: 50 })
-      await page.keyboard.press(end)
-    }
+    const scanSlowly = (code: string, end: string) => sendKeys(page, code + end, 50)
     await logInToAdmin(page)
     await page.goto('/admin/stock/receive')
-    await scanSlowly('CAP', 'Tab')
+    await scanSlowly('CAP', '\t')
     await expectStatus(page, '1 × Cap')
     for (const [code, end, status] of [
-      [jacketBarcode, 'Tab', '1 × Jacket'],
-      ['CAP', 'Enter', '2 × Cap'],
+      [jacketBarcode, '\t', '1 × Jacket'],
+      ['CAP', '\n', '2 × Cap'],
     ] as const) {
       await page.getByLabel('Quantity: Cap').focus()
       await scanSlowly(code, end)
@@ -93,7 +91,7 @@ describe('the stock pages', needs(chromium), () => {
     await scan(page, 'LS-2027-0001')
     await expectStatus(page, 'is now the number of the delivery note')
     await page.focus('[name=reference]')
-    await scanSlowly(jacketBarcode, 'Enter')
+    await scanSlowly(jacketBarcode, '\n')
     await expectStatus(page, '2 × Jacket')
     expect(await page.inputValue('[name=reference]')).toBe('LS-2027-0001')
   })

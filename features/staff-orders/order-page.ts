@@ -3,6 +3,7 @@
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import type { AdminVisit } from '#http/core/routes/admin-page.ts'
+import { actionMenu } from '#http/core/ui/admin-lists.ts'
 import {
   hidden,
   hiddenWithKey,
@@ -16,7 +17,7 @@ import { blankForm, field, type Choice } from '#http/core/ui/forms/fields.ts'
 import { buttonForm } from '#http/core/ui/forms/form-page.ts'
 import { linkTo, msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
-import { actionMenu, orderHref } from '#http/shop/orders/admin/components.ts'
+import { orderHref } from '#http/shop/orders/admin/components.ts'
 import { getOrderLinks, isLinkable } from '#http/shop/orders/order-links.ts'
 import { listWaysToPay } from '#http/shop/orders/payment/provider.ts'
 import { formatRevision } from '#http/shop/orders/serializers.ts'

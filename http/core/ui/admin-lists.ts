@@ -165,3 +165,12 @@ export function headedView(
 
 /** The place where a script says how many rows are selected. */
 export const selectionCount = html`<span class="count" role="status"></span>`
+
+/** Renders a button that opens a list of further actions, unless there are none. Only one is open. */
+export function actionMenu(label: string, items: readonly (Html | '')[]): Html | '' {
+  if (items.every((item) => item === '')) return ''
+  return html`<details class="action-menu" name="action-menu">
+    <summary role="button" class="secondary outline">${label}</summary>
+    <div class="popup">${items}</div>
+  </details>`
+}

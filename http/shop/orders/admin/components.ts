@@ -301,15 +301,6 @@ export function unitsInput(state: FormState, name: string, title: string, max: n
     ${fieldError(`${name}-error`, state.errors?.[name])}`
 }
 
-/** Renders a button that opens a list of further actions, unless there are none. */
-export function actionMenu(label: string, items: readonly (Html | '')[]): Html | '' {
-  if (items.every((item) => item === '')) return ''
-  return html`<details class="action-menu">
-    <summary role="button" class="secondary outline">${label}</summary>
-    <div class="popup">${items}</div>
-  </details>`
-}
-
 /**
  * Renders the checkbox that puts items back into stock. Browsers don't submit an unchecked box, so a hidden
  * field of the same name sends `false`. The server can then tell an unchecked box from a form that has no

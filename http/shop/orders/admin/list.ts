@@ -10,6 +10,7 @@ import { getQueryValues } from '#http/core/routes/query.ts'
 import { staleHeaders } from '#http/core/routes/response-schemas.ts'
 import { tabs } from '#http/core/ui/admin-components.ts'
 import {
+  actionMenu,
   indexingNotice,
   searchInput,
   searchForm,
@@ -49,7 +50,6 @@ import type { OrderPage, OrderPageQuery } from '#node/shop/orders/requests.ts'
 import { listUndeliveredLines } from '#node/shop/orders/shipments/fulfillment.ts'
 import { carrierPath } from './carrier-files.ts'
 import {
-  actionMenu,
   customerHtml,
   itemsHtml,
   numberCell,

@@ -6,6 +6,7 @@ import { pathId } from '#http/core/routes/input.ts'
 import { readForm, seeOther } from '#http/core/routes/page.ts'
 import { staleHeaders } from '#http/core/routes/response-schemas.ts'
 import { breadcrumb, relativeTime } from '#http/core/ui/admin-components.ts'
+import { actionMenu } from '#http/core/ui/admin-lists.ts'
 import {
   alert,
   finePrint,
@@ -65,7 +66,6 @@ import { getBuyerExemption } from '#node/shop/quotes/quote.ts'
 import type { OrderId } from '#util/ids.ts'
 import { addressLink } from './address.ts'
 import {
-  actionMenu,
   addressHtml,
   describeFailure,
   explainNotPacked,

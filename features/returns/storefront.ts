@@ -3,6 +3,7 @@
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import { z } from 'zod'
+import type { Contact } from '#crdt/order-details.ts'
 import type { AppContext, SharedContext } from '#http/core/context.ts'
 import { checkForm } from '#http/core/routes/input.ts'
 import { keepResult, readResult } from '#http/core/routes/link-tokens.ts'
@@ -32,6 +33,7 @@ import type { StorefrontParts } from '#http/core/ui/layouts/parts.ts'
 import { withProblemStatus } from '#http/core/ui/problem-view.ts'
 import { ownEmail } from '#http/shop/accounts/storefront/components.ts'
 import { listSellerAddress } from '#http/shop/addresses/seller.ts'
+import { isUnderEuLaw } from '#http/shop/content/eu-law.ts'
 import type { MailLink } from '#http/shop/content/slots.ts'
 import { contentPageHref, legalPageLink } from '#http/shop/content/storefront.ts'
 import type { ShopperOrder } from '#http/shop/orders/slots.ts'
@@ -211,10 +213,15 @@ export async function orderWithdrawalsHtml(shop: AppContext, access: ShopperOrde
   ]
 }
 
+function offersWithdrawal(shop: SharedContext, buyer?: Contact): boolean {
+  return shop.node.content.offersWithdrawal(isUnderEuLaw(shop, buyer))
+}
+
 /** Renders the link from an order's page to the withdrawal form, if the shop offers it. */
-export function orderWithdrawalLink({ i18n, node }: AppContext, { found }: ShopperOrder): Content {
-  const { number, status } = found.order
-  if (number === null || !node.content.offersWithdrawal() || status === 'cancelled' || status === 'refunded')
+export function orderWithdrawalLink(shop: AppContext, { found }: ShopperOrder): Content {
+  const { i18n } = shop
+  const { number, status, contact } = found.order
+  if (number === null || !offersWithdrawal(shop, contact) || status === 'cancelled' || status === 'refunded')
     return ''
   return paragraph(
     textLink(withdrawPath + toQueryString({ order: number }), i18n.t('withdraw.link')),
@@ -240,15 +247,15 @@ export const withdrawalPages = [
 ]
 
 /** Renders the button that leads to the withdrawal function from every page, if the shop offers it. */
-export function withdrawalButton({ node, i18n }: SharedContext): StorefrontParts {
-  if (!node.content.offersWithdrawal()) return {}
-  const link = buttonLink(withdrawPath, i18n.t('withdraw.link'), 'secondary')
+export function withdrawalButton(shop: SharedContext): StorefrontParts {
+  if (!offersWithdrawal(shop)) return {}
+  const link = buttonLink(withdrawPath, shop.i18n.t('withdraw.link'), 'secondary')
   return { footer: link }
 }
 
 /**
  * Returns the link that leads to the withdrawal function from a customer's e-mails, if the shop offers it.
  */
-export function listWithdrawalLinks({ node, i18n }: AppContext): MailLink[] {
-  return node.content.offersWithdrawal() ? [{ label: i18n.t('withdraw.link'), path: withdrawPath }] : []
+export function listWithdrawalLinks(shop: AppContext, buyer?: Contact): MailLink[] {
+  return offersWithdrawal(shop, buyer) ? [{ label: shop.i18n.t('withdraw.link'), path: withdrawPath }] : []
 }

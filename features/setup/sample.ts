@@ -65,7 +65,6 @@ export const sampleSetting: Setting<SampleRecord> = {
 }
 
 const homeFields = ['heading', 'text', 'image', 'button'] as const
-const sellerFields = ['name', 'address', 'taxId', 'note'] as const
 const methods = ['bankTransfer', 'onDelivery'] as const
 
 const fingerprint = (item: unknown): string => hash('sha256', JSON.stringify(normalize(item))).slice(0, 16)
@@ -89,6 +88,11 @@ function listCurrencies({ node }: AppContext) {
     .flatMap(({ code, rate, bookRate, isEnabled }) => (isEnabled ? { code, rate, bookRate } : []))
 }
 
+/** Returns the seller's whole address, which is one item of the sample. */
+function joinAddress({ address, postalCode, city, region }: Seller): string {
+  return [address, postalCode, city, region].filter(Boolean).join('\n')
+}
+
 /**
  * Returns the current items of a part. Each text field is a separate item, so that after the merchant edits
  * one field, the others are still recognized as sample content.
@@ -97,9 +101,10 @@ function listItems(shop: AppContext, part: ContentPart): readonly unknown[] {
   const { node } = shop
   if (part === 'collections') return listFirstCollections(shop)
   const checkout = node.quotes.checkoutSettings
+  const { seller } = checkout
   const items = {
     home: homeFields.map((name) => readWelcome(shop)[name]),
-    seller: sellerFields.map((name) => checkout.seller?.[name]),
+    seller: seller === null ? [] : [seller.name, joinAddress(seller), seller.taxId, seller.note],
     payments: methods.map((name) => node.payments.settings().value[name].instructions),
     shippingRates: checkout.shippingRates,
     taxRates: checkout.taxRates,
@@ -252,8 +257,10 @@ type Test = (item: unknown) => boolean
 function clearSeller(seller: Seller | null, isSample: Test): Seller | null {
   if (seller === null) return null
   const clear = (text: string): string => (isSample(text) ? '' : text)
-  if (Object.values(seller).every((value = '') => clear(String(value)) === '')) return null
-  return { ...seller, address: clear(seller.address), taxId: clear(seller.taxId), note: clear(seller.note) }
+  const { postalCode: _postalCode, city: _city, region: _region, ...unplaced } = seller
+  const kept = isSample(joinAddress(seller)) ? { ...unplaced, address: '' } : seller
+  if (Object.values(kept).every((value = '') => clear(String(value)) === '')) return null
+  return { ...kept, taxId: clear(seller.taxId), note: clear(seller.note) }
 }
 
 async function removeCollections(shop: AppContext, isSample: Test): Promise<void> {

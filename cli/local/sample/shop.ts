@@ -46,7 +46,7 @@ const american = {
   region: 'NY',
   timeZone: 'America/New_York',
   pricesIncludeTax: false,
-  address: '1 Bazaar Street\nAlbany, NY 12207\nUnited States',
+  address: { address: '1 Bazaar Street', city: 'Albany', region: 'NY', postalCode: '12207' },
   taxRates: [
     { country: 'US', rate: '0' },
     { country: 'US', region: 'NY', rate: '8' },
@@ -58,7 +58,7 @@ const german = {
   country: 'DE',
   timeZone: 'Europe/Berlin',
   pricesIncludeTax: true,
-  address: 'Basarstraße 1\n10115 Berlin\nGermany',
+  address: { address: 'Basarstraße 1', city: 'Berlin', postalCode: '10115' },
   taxRates: [
     { country: 'DE', rate: '19' },
     { country: 'DE', taxClass: 'Reduced', rate: '7' },
@@ -70,7 +70,7 @@ const british = {
   country: 'GB',
   timeZone: 'Europe/London',
   pricesIncludeTax: true,
-  address: '1 Bazaar Street\nLondon E1 6AN\nUnited Kingdom',
+  address: { address: '1 Bazaar Street', city: 'London', postalCode: 'E1 6AN' },
   taxRates: [{ country: 'GB', rate: '20' }],
 }
 
@@ -94,7 +94,7 @@ export function createSampleSettings({ currency, digits }: Omit<Money, 'amount'>
   const countries = [place.country]
   return {
     ...place,
-    seller: { name: sampleName, address, note: 'This is a sample invoice. Please do not pay it.' },
+    seller: { name: sampleName, ...address, note: 'This is a sample invoice. Please do not pay it.' },
     shippingRates: [
       {
         name: 'Standard',

@@ -29,6 +29,11 @@ function getCountries(i18n: I18n): LocalCountries {
   return localCountries.getOrInsertComputed(i18n, localizeCountries)
 }
 
+/** Returns the region of a locale, or else the country in which its language is most used. */
+export function likelyCountry(i18n: I18n): string {
+  return getCountries(i18n).likely
+}
+
 /**
  * Returns the country that an empty form preselects: the shop's country or, if that isn't set, the country of
  * the shop's locale. If that country is not in `offered`, returns the offered country whose name sorts first.

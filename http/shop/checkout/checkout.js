@@ -148,6 +148,9 @@ function show(fresh, sent, step) {
         (now[name] === sent[name] ? rendered[name] : now[name]) ?? '',
       )
   }
+  // The order button's label depends on the country. `patch` would keep the text of a focused button.
+  const button = /** @type {Element} */ (form.querySelector('#order'))
+  button.textContent = /** @type {Element} */ (fresh.querySelector('#order')).textContent
   if (rendered.code || rendered.discountCode) openPanel('#discount-panel')
   if (id !== '' && document.activeElement === document.body)
     (document.getElementById(id) ?? form.elements.code)?.focus()

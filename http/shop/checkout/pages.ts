@@ -24,6 +24,7 @@ import { findTender, planEnteredCards, type CardPayment } from '#http/shop/carts
 import { saveDelivery } from '#http/shop/carts/saved-delivery.ts'
 import { cartItemTitle, itemCountCookie } from '#http/shop/carts/storefront/components.ts'
 import { wantsFragment } from '#http/shop/carts/storefront/pages.ts'
+import { isUnderEuLaw } from '#http/shop/content/eu-law.ts'
 import { saveCode } from '#http/shop/discounts/link.ts'
 import { findOrderByKey } from '#http/shop/orders/order-contact.ts'
 import { findPaymentUrl } from '#http/shop/orders/payment/provider.ts'
@@ -205,7 +206,10 @@ async function findObjection(checkout: Checkout, hash: string): Promise<View | n
   const hasSameCards =
     mayHaveNewPromotion ||
     isDeepStrictEqual(toShownCards(priced.entered.cards), readShown(checkout.typed)?.cards)
-  if (problem === null && mayKeepTotal && hasSameCards && priced.lostGifts.length === 0) return null
+  // A consumer in the EU is not bound by an order whose button did not state the obligation to pay.
+  const needsOtherLabel = readShown(checkout.typed)?.isOutsideEuLaw && isUnderEuLaw(shop, priced.destination)
+  const isAsShown = mayKeepTotal && hasSameCards && priced.lostGifts.length === 0 && !needsOtherLabel
+  if (problem === null && isAsShown) return null
   // If an order already exists for this idempotency key, the submission is a retry, so let it through. If the
   // lookup fails, the form is shown again with the same key, so the shopper still can't order twice.
   if ((await bestEffort(findOrderByKey({ shop, user: cart.user, key }))) !== null) return null

@@ -24,6 +24,8 @@ const shownSchema = z.object({
     .array(z.tuple([z.string(), z.int()]))
     .max(cardPaymentsMax)
     .optional(),
+  /** Set if the order button was labeled for a shopper whom the consumer law of the EU does not concern. */
+  isOutsideEuLaw: z.literal(true).optional(),
   /** When the form was priced, in Unix milliseconds. */
   atMs: z.number(),
 })

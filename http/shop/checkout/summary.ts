@@ -18,6 +18,7 @@ import {
 } from '#http/shop/carts/storefront/components.ts'
 import { deliveryText } from '#http/shop/catalog/storefront/delivery.ts'
 import { noTaxNote } from '#http/shop/catalog/storefront/price-notes.ts'
+import { isUnderEuLaw } from '#http/shop/content/eu-law.ts'
 import { brandMarks } from '#http/shop/orders/payment/brands.ts'
 import { listPaymentChoices, type PaymentChoice } from '#http/shop/payments/actions.ts'
 import { unusedCodeText } from '#http/shop/quotes/codes.ts'
@@ -227,6 +228,7 @@ export function summaryTotals(checkout: PricedCheckout): Html {
     savedCode,
     cards: toShownCards(checkout.entered.cards),
     currency: cart.currency,
+    ...(!isUnderEuLaw(shop, checkout.destination) && { isOutsideEuLaw: true }),
     atMs: Math.floor(shop.node.clusterTime.calendarMs()),
   }
   const remark = (text: string): Html => paragraph(text, 'total-remark muted')

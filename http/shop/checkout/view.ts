@@ -26,6 +26,7 @@ import { listCheckoutFields, toControlName } from '#http/shop/carts/fields.ts'
 import { saveDelivery } from '#http/shop/carts/saved-delivery.ts'
 import { isAvailable } from '#http/shop/carts/serializers.ts'
 import { cartItemTitle, mergedNotice } from '#http/shop/carts/storefront/components.ts'
+import { isUnderEuLaw } from '#http/shop/content/eu-law.ts'
 import { contentPageHref } from '#http/shop/content/storefront.ts'
 import { saveCode } from '#http/shop/discounts/link.ts'
 import { shortageText } from '#http/shop/orders/storefront/explanations.ts'
@@ -177,15 +178,16 @@ function shortageNotice({ shop, cart }: Checkout, shortages: readonly Shortage[]
 }
 
 /**
- * Returns the order button's label. In the European Economic Area (EEA), the label must state the obligation
+ * Returns the order button's label. Under the consumer law of the EU, the label must state the obligation
  * to pay (Directive 2011/83/EU, article 8(2)), so the text `checkout.orderEea` is used. The exception is a
  * merchant who has customized `checkout.order` but not `checkout.orderEea`: the custom text is used, because
  * it may be the only label in the shop's language.
  */
-function orderButtonLabel({ i18n, node, branding }: AppContext): string {
+function orderButtonLabel({ shop, destination }: PricedCheckout): string {
+  const { i18n, branding } = shop
   const { texts } = branding.brand
   const hasOnlyOwnLabel = 'checkout.order' in texts && !('checkout.orderEea' in texts)
-  return i18n.t(node.content.sellsInEea() && !hasOnlyOwnLabel ? 'checkout.orderEea' : 'checkout.order')
+  return i18n.t(isUnderEuLaw(shop, destination) && !hasOnlyOwnLabel ? 'checkout.orderEea' : 'checkout.order')
 }
 
 /** Renders the links to the legal texts. They open in a new tab, so that the form keeps its input. */
@@ -277,7 +279,7 @@ function checkoutForm(checkout: PricedCheckout, feedback: Feedback): Html {
     </aside>
     <div class="place-order">
       ${legalLinks(shop)}
-      <button id="order">${orderButtonLabel(shop)}</button>
+      <button id="order">${orderButtonLabel(checkout)}</button>
       ${isRepeat ? '' : paymentRemark(checkout)}
     </div>
   </form>`

@@ -1,12 +1,15 @@
 /** The seller, the legal links and the legal texts in e-mails. */
 
+import type { Contact } from '#crdt/order-details.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { localizeLinks } from '#http/core/ui/i18n/translator.ts'
 import { paragraph, section, type Block, type Frame } from '#http/core/ui/mail/content.ts'
+import { countryName } from '#http/shop/addresses/countries.ts'
 import { listSellerAddress } from '#http/shop/addresses/seller.ts'
 import { legalPageKinds } from '#node/shop/content/legal.ts'
 import { blockElements, parseMarkup } from '#util/html.ts'
 import { LruMap } from '#util/lru.ts'
+import { isUnderEuLaw } from './eu-law.ts'
 import { mailFooterLinks } from './slots.ts'
 import { contentPageHref } from './storefront.ts'
 
@@ -60,12 +63,13 @@ function toLinesOnce(markup: string, shopUrl: string): string {
 }
 
 /**
- * Returns the full withdrawal policy and terms for an order confirmation e-mail, if the shop sells in the
- * EEA. A contract's confirmation must be on a durable medium (Directive 2011/83/EU, article 8(7)), and a link
+ * Returns the full withdrawal policy and terms for an order confirmation e-mail, if the consumer law of
+ * the EU concerns the buyer. A contract's confirmation must be on a durable medium (Directive 2011/83/EU, article 8(7)), and a link
  * does not qualify.
  */
-export function listLegalTexts({ node, shopUrl, i18n }: AppContext): Block[] {
-  if (!node.content.sellsInEea()) return []
+export function listLegalTexts(shop: AppContext, buyer?: Contact): Block[] {
+  const { node, shopUrl, i18n } = shop
+  if (!isUnderEuLaw(shop, buyer)) return []
   const pages = new Set([node.content.findLegalPage('withdrawal'), node.content.findLegalPage('terms')])
   return [...pages].flatMap((page) =>
     page === null
@@ -79,23 +83,27 @@ export function listLegalTexts({ node, shopUrl, i18n }: AppContext): Block[] {
 
 /**
  * Returns the frame around an e-mail's content: the shop's name, the seller's address and a link to the shop.
- * E-mails to customers also get links to the legal pages.
+ * E-mails to customers also get links to the legal pages. `buyer` is the contact of the order that the e-mail
+ * is about.
  */
-export function createFrame(shop: AppContext, isForCustomer: boolean): Frame {
+export function createFrame(shop: AppContext, isForCustomer: boolean, buyer?: Contact): Frame {
   const { node, i18n, branding, shopUrl } = shop
   const { name, footer } = branding.brand
   const { seller, country } = node.quotes.checkoutSettings
   const pages = new Set(legalPageKinds.flatMap((kind) => node.content.findLegalPage(kind) ?? []))
   const legal = [
     ...[...pages].map((page) => ({ label: i18n.translate(page.title, 'page'), path: contentPageHref(page) })),
-    ...mailFooterLinks.list(shop).flatMap(({ list }) => list(shop)),
+    ...mailFooterLinks.list(shop).flatMap(({ list }) => list(shop, buyer)),
   ]
   const links = [{ label: i18n.t('mail.visit'), path: '/' }, ...(isForCustomer ? legal : [])]
+  // An address without a city is free text, which may name the country already.
+  const isAbroad = country !== null && seller?.city !== undefined && (buyer?.country ?? country) !== country
+  const abroad = isAbroad ? [countryName(i18n, country)] : []
   return {
     name,
     footer: (seller === null
       ? `${name}\n${footer?.text ?? ''}`
-      : [seller.name, ...listSellerAddress(seller, country)].join('\n')
+      : [seller.name, ...listSellerAddress(seller, country), ...abroad].join('\n')
     ).trim(),
     links: links.map(({ label, path }) => ({ label, url: shopUrl + i18n.toPath(path) })),
   }

@@ -1,5 +1,6 @@
 /** The slots (extension points) through which other features add to the frame of e-mails. */
 
+import type { Contact } from '#crdt/order-details.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { defineSlot } from '#http/core/slots.ts'
 
@@ -7,4 +8,6 @@ import { defineSlot } from '#http/core/slots.ts'
 export type MailLink = { readonly label: string; readonly path: string }
 
 /** A slot for links in the footer of e-mails to customers, after the legal pages. */
-export const mailFooterLinks = defineSlot<{ readonly list: (shop: AppContext) => readonly MailLink[] }>()
+export const mailFooterLinks = defineSlot<{
+  readonly list: (shop: AppContext, buyer?: Contact) => readonly MailLink[]
+}>()

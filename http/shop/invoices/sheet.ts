@@ -11,6 +11,7 @@ import { countryName } from '#http/shop/addresses/countries.ts'
 import { getTaxIds, listSellerAddress } from '#http/shop/addresses/seller.ts'
 import { createEpcMatrix } from '#http/shop/orders/payment/epc-qr.ts'
 import type { Invoice, InvoiceHead } from '#node/shop/invoices/invoice.ts'
+import { isInEuropeanUnion } from '#node/shop/quotes/european-union.ts'
 import { listNamedTaxes, sumTax } from '#node/shop/quotes/totals.ts'
 import { fitNet } from './fit-net.ts'
 import { listFrenchTerms } from './france.ts'
@@ -247,9 +248,12 @@ function formatBooks({ i18n, books, currency, isTaxed }: Source): string {
  * general sentence instead. A note replaces the standard sentence, except in a sale to a company in the EU,
  * whose wording the law prescribes (Directive 2006/112, article 226, points 11 and 11a).
  */
-export function formatExemption(i18n: I18n, { exemption, requiresShipping }: Invoice): string {
+export function formatExemption(i18n: I18n, invoice: Invoice): string {
+  const { exemption, requiresShipping, sellerCountry, formatVersion = 2 } = invoice
   if (exemption === undefined) return ''
-  if (exemption.isVoucher) return i18n.t('sheet.exempt.voucher')
+  // The VAT Directive binds only a seller in the EU. An invoice of an earlier format keeps its wording.
+  const citesDirective = isInEuropeanUnion(sellerCountry) || formatVersion < 3
+  if (exemption.isVoucher) return i18n.t(citesDirective ? 'sheet.exempt.voucher' : 'sheet.exempt.giftCard')
   if (exemption.euSale) return `${i18n.t(`sheet.exempt.${exemption.euSale}`)} ${exemption.note}`.trim()
   const reason = exemption.reason === 'export' && requiresShipping === false ? 'other' : exemption.reason
   return exemption.note || i18n.t(`sheet.exempt.${reason}`)

@@ -41,9 +41,9 @@ const logos = new WeakMap<ResolvedBrand, Promise<AttachedLogo | null>>()
 export function createMailComposer(own: AppContext, rules: readonly MailRule[]): ComposeMail {
   return async (event, audience, purpose) => {
     const isForCustomer = audience === 'customer'
-    const orderLocale = isForCustomer ? (event as ShopEvent).order?.locale : undefined
+    const order = isForCustomer ? (event as ShopEvent).order : undefined
     const rule = rules.find(({ on, to }) => on === event.type && to === audience)
-    const shop = inLanguage(own, (await rule?.findLocale?.(own, event)) ?? orderLocale)
+    const shop = inLanguage(own, (await rule?.findLocale?.(own, event)) ?? order?.locale)
     const { brand } = shop.branding
     const draft = await draftMail(shop, rules, event, audience, purpose)
     if (!draft || (draft.isObsolete && purpose !== 'preview')) return null
@@ -54,7 +54,7 @@ export function createMailComposer(own: AppContext, rules: readonly MailRule[]):
     const closing = isForCustomer ? [{ kind: 'small', text: shop.i18n.t('mail.questions') } as const] : []
     const photos = await attachPhotos(shop, draft.blocks)
     const content = { ...draft, blocks: [...photos.blocks, ...closing] }
-    const frame = createFrame(shop, isForCustomer)
+    const frame = createFrame(shop, isForCustomer, order?.contact)
     const logo = await logos.getOrInsertComputed(brand, () => attachLogo(shop, brand))
     return {
       to,

@@ -11,10 +11,27 @@ import { legalSetting, type LegalPageKind, legalPageKinds, type Legal } from './
 const footerPagesMax = 20
 
 /**
- * Caches the result of `sellsInEea` per version of the checkout settings. Every page render needs the result,
+ * How far a shop reaches into the European Economic Area (EEA):
+ *
+ * - `aimed`: it is located there, or a shipping rate names a country there. Until a shop has a country, it may
+ *   be located anywhere, so shipping everywhere counts too.
+ * - `incidental`: it is located elsewhere, and ships there only because it ships everywhere.
+ * - `none`: it is not located there, and does not ship there.
+ */
+export type EeaReach = 'aimed' | 'incidental' | 'none'
+
+function findEeaReach(checkout: CheckoutSettings): EeaReach {
+  const named = [checkout.country ?? '', ...checkout.shippingRates.flatMap(({ countries }) => countries)]
+  if (named.some((country) => eeaCountries.has(country))) return 'aimed'
+  if (listShippingCountries(checkout) !== null) return 'none'
+  return checkout.country === null ? 'aimed' : 'incidental'
+}
+
+/**
+ * Caches the result of `findEeaReach` per version of the checkout settings. Every page render needs the result,
  * and the shipping rates can list thousands of countries.
  */
-const eeaSellers = new WeakMap<CheckoutSettings, boolean>()
+const eeaReaches = new WeakMap<CheckoutSettings, EeaReach>()
 
 /**
  * Manages the content pages. It also determines which legal texts the shop needs and has, and whether the
@@ -51,24 +68,26 @@ export class ContentService {
     return this.pages.filter(({ name }, index) => index < footerPagesMax || legal.has(name))
   }
 
+  get eeaReach(): EeaReach {
+    return eeaReaches.getOrInsertComputed(this.#quotes.settings().value, findEeaReach)
+  }
+
   /**
    * Returns whether the shop is in the European Economic Area or ships there. A shop without shipping rates
    * ships everywhere.
    */
   sellsInEea(): boolean {
-    return eeaSellers.getOrInsertComputed(this.#quotes.settings().value, (checkout) => {
-      if (eeaCountries.has(checkout.country ?? '')) return true
-      return listShippingCountries(checkout)?.some((country) => eeaCountries.has(country)) ?? true
-    })
+    return this.eeaReach !== 'none'
   }
 
   /**
    * Returns whether pages and e-mails link to the withdrawal function, the online form with which consumers
-   * withdraw from a purchase.
+   * withdraw from a purchase. `isUnderEuLaw` says whether EU consumer law concerns the reader. By default, the
+   * result is for any shopper that the shop may have.
    */
-  offersWithdrawal(): boolean {
+  offersWithdrawal(isUnderEuLaw = this.sellsInEea()): boolean {
     const { withdrawalFunction } = this.#settings.read(legalSetting).value
-    return withdrawalFunction === 'auto' ? this.sellsInEea() : withdrawalFunction === 'on'
+    return withdrawalFunction === 'auto' ? isUnderEuLaw : withdrawalFunction === 'on'
   }
 
   findPage(name: string | undefined): ContentPage | null {

@@ -12,3 +12,8 @@ export const eeaCountries: ReadonlySet<string> = new Set([
   ...memberStates,
   ...'IS LI NO AX GF GP MF MQ RE YT'.split(' '),
 ])
+
+/** The currencies of the European Economic Area. The Swiss franc is left out, although Liechtenstein uses it. */
+export const eeaCurrencies: ReadonlySet<string> = new Set(
+  'EUR BGN CZK DKK HUF ISK NOK PLN RON SEK'.split(' '),
+)

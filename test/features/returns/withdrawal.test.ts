@@ -178,7 +178,8 @@ test.each([
   ['US', ['US'], 'auto', false],
   ['US', ['US'], 'on', true],
   ['US', ['US', 'NO'], 'auto', true],
-  ['US', ['*'], 'auto', true],
+  ['US', ['*'], 'auto', false],
+  ['US', ['*'], 'on', true],
   ['DE', ['CH'], 'auto', true],
   ['DE', ['DE'], 'off', false],
 ])(

@@ -108,7 +108,8 @@ test('removing the sample content preserves everything that the merchant added o
   })
   const bankTransfer = { enabled: true, instructions: 'IBAN DE02' }
   await send('PUT', 'payment-methods', { ...samplePaymentMethods, bankTransfer })
-  await quotes.update((now) => ({ ...now, seller: { ...now.seller!, name: 'Ada', address: '1 Main St' } }))
+  const own = { name: 'Ada', address: '1 Main St', city: 'Austin', region: 'TX', postalCode: '78701' }
+  await quotes.update((now) => ({ ...now, seller: { ...now.seller!, ...own } }))
   expect(await listOpen()).toEqual(['sample', ...steps.filter((id) => id !== 'products')])
 
   await send('POST', 'sample/remove', {})
@@ -125,7 +126,7 @@ test('removing the sample content preserves everything that the merchant added o
     bankTransfer,
     onDelivery: { enabled: false, instructions: '' },
   })
-  expect(quotes.settings().value.seller).toEqual({ name: 'Ada', address: '1 Main St', taxId: '', note: '' })
+  expect(quotes.settings().value.seller).toEqual({ ...own, taxId: '', note: '' })
   expect(await listOpen()).toEqual(['storefront', 'shipping', 'tax', 'email', 'legal', 'alerts', 'backups'])
 })
 

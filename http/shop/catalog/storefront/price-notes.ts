@@ -10,6 +10,7 @@ import { countryName } from '#http/shop/addresses/countries.ts'
 import { findCheapestVariant } from '#http/shop/catalog/prices.ts'
 import { addsTax, needsPriorPrice } from '#http/shop/catalog/shown-prices.ts'
 import { formatUnit } from '#http/shop/catalog/unit-price.ts'
+import { isUnderEuLaw } from '#http/shop/content/eu-law.ts'
 import { contentPageHref } from '#http/shop/content/storefront.ts'
 import { quoteHooks } from '#http/shop/quotes/hooks.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
@@ -22,11 +23,7 @@ import { shipsFreeAtHome, summarizeClass } from './delivery.ts'
 type Terms = {
   readonly tax: 'taxIncluded' | 'taxAdded' | 'noTax'
   readonly shipping: 'shippingAdded' | 'shippingFree'
-  /**
-   * Whether product lists show these notes too. False where shoppers expect tax and shipping on top of any
-   * price, as in the US.
-   */
-  readonly isInLists: boolean
+  readonly pricesIncludeTax: boolean
 }
 
 const termsBySettings = new WeakMap<CheckoutSettings, Terms>()
@@ -47,8 +44,17 @@ function getTerms(shop: SharedContext): Terms | null {
   return termsBySettings.getOrInsertComputed(settings, () => ({
     tax: !chargesTax(settings) ? 'noTax' : pricesIncludeTax ? 'taxIncluded' : 'taxAdded',
     shipping: isQuoted || shippingRates.some(({ price }) => price > 0) ? 'shippingAdded' : 'shippingFree',
-    isInLists: pricesIncludeTax || node.content.sellsInEea(),
+    pricesIncludeTax,
   }))
+}
+
+/**
+ * Returns the notes that product lists show too. Returns null where shoppers expect tax and shipping on top of
+ * any price, as in the US.
+ */
+function getListTerms(shop: SharedContext): Terms | null {
+  const terms = getTerms(shop)
+  return terms !== null && (terms.pricesIncludeTax || isUnderEuLaw(shop)) ? terms : null
 }
 
 function nameUnit(i18n: I18n, count: number, unit: Unit): string {
@@ -128,11 +134,11 @@ export function listNotes(shop: SharedContext, product: Product, stored: Product
   const { i18n, node } = shop
   const { id, price, unitPriceMeasurement, taxable, requiresShipping } = findCheapestVariant(product)
   const unitPrice = unitPriceNote(i18n, price, unitPriceMeasurement)
-  const terms = getTerms(shop)
+  const terms = getListTerms(shop)
   const cheapest = stored.variants.find((variant) => variant.id === id)!
   const summary = summarizeClass(shop, cheapest)
   const classNote = summary && smallText(summary, 'price-note')
-  if (terms?.isInLists !== true) return html`${unitPrice}${classNote}`
+  if (terms === null) return html`${unitPrice}${classNote}`
   // The card stands for all variants, so it promises nothing that the class of another one may rule out.
   const classes = new Set(stored.variants.flatMap((variant) => getShippingClass(variant) ?? []))
   const isAlike = [...classes].every((one) => one === getShippingClass(cheapest))
@@ -155,7 +161,7 @@ export function listNotes(shop: SharedContext, product: Product, stored: Product
 
 /** Renders the link to the shipping policy that follows a list whose notes mention shipping. */
 export function listShippingLink(shop: SharedContext): Html | '' {
-  const link = getTerms(shop)?.isInLists && linkShipping(shop, shop.i18n.t('catalog.shipping'))
+  const link = getListTerms(shop) && linkShipping(shop, shop.i18n.t('catalog.shipping'))
   return link ? paragraph(link, 'price-note') : ''
 }
 

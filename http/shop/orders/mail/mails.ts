@@ -128,7 +128,7 @@ function placed(
       ...orderDetails(shop, order),
       ...paragraph(isLinkable(order) ? i18n.t('mail.placed.address') : ''),
     ],
-    appendix: listLegalTexts(shop),
+    appendix: listLegalTexts(shop, order.contact),
   }
 }
 

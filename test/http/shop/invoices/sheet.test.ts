@@ -107,3 +107,17 @@ test.each([
   })
   expect(remarks).toContainEqual(expect.stringMatching(terms))
 })
+
+test.each([
+  ['DE', 3, true],
+  ['US', 3, false],
+  ['US', 2, true],
+] as const)(
+  'whether a gift card’s invoice from %s in format %i cites the EU’s directive: %s',
+  (sellerCountry, formatVersion, cites) => {
+    const exemption = { reason: 'other', note: '', isVoucher: true } as const
+    const text = read({ sellerCountry, formatVersion, exemption }).remarks.join(' ')
+    expect(text).toMatch(/gift card/i)
+    expect(text.includes('Directive')).toBe(cites)
+  },
+)

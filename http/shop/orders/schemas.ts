@@ -449,7 +449,11 @@ export const orderResponse = responseObject('Order', {
   ),
 })
 
-const staleField = z.literal(true).optional().describe('No quorum confirmed this read, so it may be outdated')
+/** The field that marks a read which no quorum has confirmed. */
+export const staleField = z
+  .literal(true)
+  .optional()
+  .describe('No quorum confirmed this read, so it may be outdated')
 /** The response schema of an order read, which may be marked as stale. */
 export const orderReadResponse = orderResponse.extend({ stale: staleField }).openapi('OrderFound')
 /** The response schema of a page of orders. */

@@ -241,7 +241,8 @@ export async function respondWithCurrent(request: AdminVisit): Promise<Response>
   return respondWithOrder(request, await loadPathOrder(request))
 }
 
-function markStale(shop: AppContext, body: object, found: Read, headers: HeaderList = {}): Response {
+/** Returns a JSON response, which says so if its data may be outdated. */
+export function markStale(shop: AppContext, body: object, found: Read, headers: HeaderList = {}): Response {
   const marked = found.stale ? { ...body, stale: true } : body
   return shop.responses.json(marked, 200, { ...headers, ...staleHeaders(found) })
 }

@@ -1,5 +1,6 @@
 import { z } from '@hono/zod-openapi'
 import type { AppContext } from '#http/core/context.ts'
+import type { AdminVisit } from '#http/core/routes/admin-page.ts'
 import { administrator, textResponse } from '#http/core/routes/endpoint.ts'
 import { pathId } from '#http/core/routes/input.ts'
 import { lookupProblems } from '#http/core/routes/problems.ts'
@@ -35,12 +36,14 @@ import { describeImpossibleChange, type OrderChange } from '#node/shop/orders/ch
 import { getRevision } from '#node/shop/orders/ledger/history.ts'
 import { orderStepSchema, type OrderStep } from '#node/shop/orders/order.ts'
 import { orderStatusSchema } from '#node/shop/orders/parts.ts'
+import type { OrderPage } from '#node/shop/orders/requests.ts'
 import { isFullyShipped } from '#node/shop/orders/shipments/fulfillment.ts'
 import { conflict, requireFound } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import { parseUserId, type OrderId } from '#util/ids.ts'
 import { metadataPatchSchema } from '#util/metadata.ts'
+import { summaryListResponse, toSummariesResponse } from './summaries.ts'
 
 /**
  * The body that changes an order's status. The order state machine rejects invalid transitions with
@@ -126,6 +129,17 @@ function toRelease({ issueDocuments = false, notify = false }: z.output<typeof r
   return { issueDocuments, notify }
 }
 
+async function listOrders(
+  { shop, staff }: AdminVisit,
+  { local, ...query }: z.output<typeof adminOrdersQuery>,
+): Promise<OrderPage> {
+  const { orders } = shop.node
+  const wanted = toOrderQuery(shop, query, staff)
+  // With `local=true`, read this node's own replica. The client knows that it may be outdated, so the response
+  // is not marked as stale.
+  return local ? { ...(await orders.listLocal(wanted)), stale: false } : await orders.list(wanted)
+}
+
 /** The admin endpoints for the orders and shopping carts of all users, and for the review after a restore. */
 export const adminOrderRoutes = [
   administrator('orders:read').get('/api/admin/orders', {
@@ -134,16 +148,17 @@ export const adminOrderRoutes = [
     response: orderListResponse,
     responseHeaders: staleHeader,
     problems: ['no-primary'],
-    handler: async ({ shop, staff, query: { local, ...query } }) => {
-      const { orders } = shop.node
-      const wanted = toOrderQuery(shop, query, staff)
-      // With `local=true`, read this node's own replica. The client knows that it may be outdated, so the
-      // response is not marked as stale.
-      const page = local ? { ...(await orders.listLocal(wanted)), stale: false } : await orders.list(wanted)
-      return toOrderPageResponse({ shop, staff }, page)
-    },
+    handler: async (request) => toOrderPageResponse(request, await listOrders(request, request.query)),
   }),
-  // This route must precede `/api/admin/orders/{id}`, which would otherwise treat `export` as an order id.
+  // The next two routes must precede `/api/admin/orders/{id}`, which would otherwise take their names for ids.
+  administrator('orders:read').get('/api/admin/orders/summaries', {
+    summary: 'List the same orders with only the fields of a table row. It is several times as fast',
+    query: adminOrdersQuery,
+    response: summaryListResponse,
+    responseHeaders: staleHeader,
+    problems: ['no-primary'],
+    handler: async (request) => toSummariesResponse(request.shop, await listOrders(request, request.query)),
+  }),
   administrator('finances:read').get('/api/admin/orders/export', {
     summary: 'Export orders as CSV (one row per order line) or JSON Lines, newest first',
     query: orderExportQuery,

@@ -63,13 +63,15 @@ const summaryQuery = query('order-summary', {
 })
 
 /**
- * Returns whether a query is for one user's orders or one number, and needs no order to be parsed to filter
- * it.
+ * Returns whether a query reads hardly more than the orders that it returns. It is then for one user's orders
+ * or one number, or for the first page of all orders, and needs no order to be parsed to filter it.
  */
 function isLookup(query: OrderPageQuery): boolean {
   const { user, number, payment, open, review, undeliverable, discount, q, from, to } = query
+  const { cursor, status, email, shippingMethod, pickup } = query
+  const isFirstOfAll = (cursor ?? status ?? email ?? shippingMethod ?? pickup) === undefined
   return (
-    (user ?? number) !== undefined &&
+    ((user ?? number) !== undefined || isFirstOfAll) &&
     (payment ?? open ?? review ?? undeliverable ?? discount ?? q ?? from ?? to) === undefined
   )
 }
@@ -203,7 +205,7 @@ export class OrderReads {
   }
 
   /**
-   * Reads a page from this node's rows. A lookup by user or number, as shoppers make, is first tried on the
+   * Reads a page from this node's rows. A lookup, such as shoppers make, is first tried on the
    * event loop. Every other query runs as a report on a worker thread.
    */
   async listLocal(query: OrderPageQuery): Promise<CommittedPage> {

@@ -55,11 +55,15 @@ export class LruMap<Key, Value> {
 
   set(key: Key, value: Value, weight = 1): void {
     this.#moveToEnd(key, value, weight)
-    if (this.#size <= this.#sizeMax) return
-    for (const [old, entry] of this.#entries) {
-      if (old === key || this.#isPinned(old, entry.value)) continue
-      this.delete(old)
-      if (this.#size <= this.#sizeMax - this.#slack) return
+    if (this.#size > this.#sizeMax) this.evictDownTo(this.#sizeMax - this.#slack, this.#entries.get(key))
+  }
+
+  /** Evicts the oldest entries other than `kept`, until the sum of the weights is at most `size`. */
+  protected evictDownTo(size: number, kept?: Entry<Value>): void {
+    for (const [key, entry] of this.#entries) {
+      if (entry === kept || this.#isPinned(key, entry.value)) continue
+      this.delete(key)
+      if (this.#size <= size) return
     }
   }
 

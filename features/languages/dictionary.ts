@@ -10,6 +10,7 @@ import type { Attribute } from '#node/shop/catalog/attributes.ts'
 import { descriptionLengthMax } from '#node/shop/catalog/product.ts'
 import { defineRecords } from '#node/shop/records/kind.ts'
 import { isPaymentText } from '#node/shop/theme/schema/payment-texts.ts'
+import { SizedCache } from '#util/cache-budget.ts'
 import { text } from '#util/id-schemas.ts'
 import { LruMap } from '#util/lru.ts'
 import { toValueContext } from '#util/text-contexts.ts'
@@ -79,7 +80,7 @@ export class Dictionary {
   readonly table
   readonly locale: string
   readonly #records: NodeApi['records']
-  readonly #cache = new LruMap<string, string>(cacheLengthMax)
+  readonly #cache = new SizedCache<string, string>(cacheLengthMax)
   /** The translations of the options that were preloaded last, by context. They would flood `#cache`. */
   readonly #preloaded = new LruMap<string, Map<string, string | null>>(preloadedOptionsMax)
   #cachedRevision = 0

@@ -11,6 +11,7 @@ import { getIncoming, matchesEtag, readHeader, type Incoming } from '#http/core/
 import { type ServedRoute, getServedRoute } from '#http/core/routes/options.ts'
 import type { HeaderList } from '#http/core/routes/responses.ts'
 import type { NodeApi } from '#node/api.ts'
+import { SizedCache } from '#util/cache-budget.ts'
 import { LruMap } from '#util/lru.ts'
 import { ReadSet } from '#util/read-set.ts'
 import type { ClientIpResolver } from './client-ip.ts'
@@ -117,12 +118,12 @@ export class ResponseCache {
   /** How many requests got a cached response, and for how many one was rendered. */
   readonly counts = { hits: 0, misses: 0 }
   readonly #deps: Dependencies
-  readonly #rendered = new LruMap<string, Entry>(cacheSizeBytesMax)
+  readonly #rendered = new SizedCache<string, Entry>(cacheSizeBytesMax)
   /**
    * A separate cache for files (the routes on the `files` rate limit), so that photos and other cheap
    * responses can't evict pages.
    */
-  readonly #files = new LruMap<string, Entry>(cacheSizeBytesMax)
+  readonly #files = new SizedCache<string, Entry>(cacheSizeBytesMax)
   readonly #refused = new LruMap<string, true>(refusedMax)
 
   constructor(deps: Dependencies) {
@@ -212,7 +213,7 @@ export class ResponseCache {
    * Stores an entry. A full cache does so only when the URL is requested a second time, so that a crawler,
    * which requests each URL once, evicts nothing.
    */
-  #admit(entries: LruMap<string, Entry>, key: string, entry: Entry): void {
+  #admit(entries: SizedCache<string, Entry>, key: string, entry: Entry): void {
     const sizeBytes = Buffer.byteLength(entry.body) + entryOverheadBytes + entry.reads.size * readSizeBytes
     if (sizeBytes > entrySizeBytesMax) return
     if (entries.size + sizeBytes > cacheSizeBytesMax && this.#refused.get(key) === undefined)

@@ -2,6 +2,7 @@ import { hash } from 'node:crypto'
 import type { Database } from '#node/core/module.ts'
 import { readPages } from '#node/core/sqlite/cursor.ts'
 import { Table } from '#node/core/state/table.ts'
+import { SizedCache } from '#util/cache-budget.ts'
 import type { Clock } from '#util/clock.ts'
 import { Emitter } from '#util/emitter.ts'
 import type { Handle, VariantId } from '#util/ids.ts'
@@ -73,9 +74,9 @@ export class ProductTable extends Table {
    */
   readonly written = new Emitter<[id: number]>()
   /** The large products that were read last, because parsing the largest product takes 20 ms. */
-  readonly #large = new LruMap<Handle, ParsedProduct>(largeLengthTotalMax)
+  readonly #large = new SizedCache<Handle, ParsedProduct>(largeLengthTotalMax)
   /** The results of `getForLine`. */
-  readonly #lines = new LruMap<VariantId, Product>(largeLengthTotalMax)
+  readonly #lines = new SizedCache<VariantId, Product>(largeLengthTotalMax)
   /** The results of `listSiblings`, for 50 products. */
   readonly #siblings = new LruMap<Handle, Pick<Variant, 'id' | 'sku' | 'barcode'>[]>(50)
   #changeCount = 0

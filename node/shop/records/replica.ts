@@ -1,8 +1,8 @@
 import { hash } from 'node:crypto'
 import type { z } from 'zod'
+import { SizedCache } from '#util/cache-budget.ts'
 import type { Logger } from '#util/clock.ts'
 import { ascending } from '#util/comparators.ts'
-import { LruMap } from '#util/lru.ts'
 import { trackReads } from '#util/read-set.ts'
 import { warnOfUnknownField } from '#util/stored.ts'
 import type { Condition } from './commands.ts'
@@ -53,7 +53,7 @@ function parseRow({ json, details }: Pick<RecordRow, 'json' | 'details'>): unkno
 export class Replica<Value> {
   readonly #codec: Codec<Value> & { readonly summarySchema?: z.ZodType }
   readonly #context: ReplicaContext
-  readonly #entries: LruMap<string, { entry: Entry<Value>; version: number }>
+  readonly #entries: SizedCache<string, { entry: Entry<Value>; version: number }>
   #summaries = new Map<string, Stored<unknown>>()
   #list: Stored<readonly unknown[]> = { value: [], revision: 0 }
   readonly #readEntry: (id: string) => Entry<Value>
@@ -63,7 +63,7 @@ export class Replica<Value> {
   constructor(codec: Codec<Value>, context: ReplicaContext) {
     this.#codec = codec
     this.#context = context
-    this.#entries = new LruMap(codec.cacheLengthMax ?? defaultCacheLengthMax)
+    this.#entries = new SizedCache(codec.cacheLengthMax ?? defaultCacheLengthMax)
     const { table, version } = context
     this.#readEntry = trackReads({
       version,

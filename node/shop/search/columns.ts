@@ -5,7 +5,7 @@ import { titleKey } from '#node/shop/catalog/normalize.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import type { AvailabilityTable } from '#node/shop/stock/availability-table.ts'
 import { takePage } from '#util/batches.ts'
-import { LruMap } from '#util/lru.ts'
+import { SizedCache } from '#util/cache-budget.ts'
 import { toProductContext } from '#util/text-contexts.ts'
 import { ListColumn, ensureLength } from './arrays.ts'
 import type { Cacheable, Part, TakePart } from './cache/parts.ts'
@@ -40,8 +40,8 @@ const statusCodes: { readonly [S in Product['status']]: number } = { active: 1, 
 const newNamesMax = 100_000
 
 /** Creates the cache of the JSON of recently listed products, by row id. The JSON is never translated. */
-export function createTextCache(): LruMap<number, string> {
-  return new LruMap(textsLengthMax)
+export function createTextCache(): SizedCache<number, string> {
+  return new SizedCache(textsLengthMax)
 }
 
 /**
@@ -109,7 +109,7 @@ export class ProductColumns implements Cacheable {
   tagNames = new StringPool()
   #namesMax = 0
   #handle: string[] = []
-  readonly #texts: LruMap<number, string>
+  readonly #texts: SizedCache<number, string>
   readonly orders = {
     title: new SortedIndex({
       getKey: (id) => this.title[id] ?? '',
@@ -131,7 +131,7 @@ export class ProductColumns implements Cacheable {
     connection: Connection,
     products: ProductSource,
     availability: AvailabilityTable,
-    texts: LruMap<number, string>,
+    texts: SizedCache<number, string>,
   ) {
     this.id = id
     this.#texts = texts

@@ -3,6 +3,7 @@ import type { AppContext } from '#http/core/context.ts'
 import { isRestricted } from '#http/core/routes/audience.ts'
 import { administrator, anybody, textResponse } from '#http/core/routes/endpoint.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
+import { cacheBudget } from '#util/cache-budget.ts'
 import { SoukError } from '#util/errors.ts'
 import type { Collector } from '#util/metrics.ts'
 import { logLevelBody } from './schemas.ts'
@@ -23,6 +24,7 @@ function httpCollector(shop: AppContext): Collector {
     counter('http_sent_bytes_total', 'Bytes sent to clients.', connections.traffic.sentBytes)
     counter('http_cache_hits_total', 'Requests served from the response cache.', cache.counts.hits)
     counter('http_cache_misses_total', 'Cacheable responses that were rendered or read.', cache.counts.misses)
+    gauge('cache_size_bytes', 'Estimated memory of the caches that share one budget.', cacheBudget.sizeBytes)
     gauge('http_cache_size_bytes', 'Memory of the response cache.', cache.sizeBytes)
     gauge('http_connections', 'Open connections.', connections.size)
     gauge('http_bodies_coming', 'Requests whose body is still arriving.', bodies.size)

@@ -6,6 +6,7 @@ import { inQueryCurrency } from '#http/core/currencies.ts'
 import { readHeader } from '#http/core/routes/input.ts'
 import { publicFile } from '#http/core/routes/page.ts'
 import { acceptsEncoding } from '#http/core/server/compression.ts'
+import { CacheBudget, cacheBudget } from '#util/cache-budget.ts'
 import { notFound } from '#util/errors.ts'
 import { joinGzip, toChunk, type Chunk } from './gzip.ts'
 import { escapeXml } from './items.ts'
@@ -16,22 +17,17 @@ import { FeedSegments } from './segments.ts'
 export const feedPath = '/feeds/google.xml'
 
 /**
- * The memory limit of the feed cache. It is enough for 100,000 products with descriptions of 1,000
+ * The memory that the caches of all feeds share. It is enough for 100,000 products with descriptions of 1,000
  * characters.
  */
-const cacheSizeBytesMax = 64 * 1024 * 1024
+const feedsBudget = new CacheBudget(64 * 2 ** 20, cacheBudget)
 
 /** The cache of each language and currency, keyed by the path of the language's home page and the code. */
 const getCaches = defineService(() => new Map<string, FeedSegments>())
 
-/**
- * Returns the cache of a feed. Each language besides the shop's own gets a quarter of the memory, and each feed
- * in a further currency a sixteenth.
- */
 function getSegments(shop: AppContext): FeedSegments {
-  const { currencyCode = '', inOwnLanguage, i18n } = shop
-  const create = () => new FeedSegments(cacheSizeBytesMax / (currencyCode ? 16 : inOwnLanguage ? 4 : 1))
-  return getCaches(shop).getOrInsertComputed(i18n.toPath('/') + currencyCode, create)
+  const key = shop.i18n.toPath('/') + (shop.currencyCode ?? '')
+  return getCaches(shop).getOrInsertComputed(key, () => new FeedSegments(feedsBudget))
 }
 
 /**

@@ -9,6 +9,7 @@ import type { AppContext } from '#http/core/context.ts'
 import { parseProduct } from '#node/shop/catalog/canonical.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import type { OutOfStock } from '#node/shop/stock/stock.ts'
+import type { Cache, CacheBudget } from '#util/cache-budget.ts'
 import { Semaphore } from '#util/concurrency.ts'
 import { ReadSet } from '#util/read-set.ts'
 import { inflateChunk, toChunk, type Chunk } from './gzip.ts'
@@ -111,9 +112,9 @@ async function renderSegment(shop: AppContext, after: string): Promise<Segment> 
   }
 }
 
-/** A node's cache of feed segments. A segment is rendered again only when data that it shows has changed. */
-export class FeedSegments {
-  readonly #sizeBytesMax: number
+/** The cached segments of one feed. A segment is rendered again only when data that it shows has changed. */
+export class FeedSegments implements Cache {
+  readonly #budget: CacheBudget
   /** The cached segments, keyed by the handle of the last product before the segment. */
   readonly #segments = new Map<string, Segment>()
   /**
@@ -127,10 +128,14 @@ export class FeedSegments {
    */
   readonly #texts = new Map<Chunk, Uint8Array | null>()
   #sizeBytes = 0
-  #textsSizeBytes = 0
 
-  constructor(sizeBytesMax: number) {
-    this.#sizeBytesMax = sizeBytesMax
+  constructor(budget: CacheBudget) {
+    this.#budget = budget
+    budget.add(this)
+  }
+
+  get sizeBytes(): number {
+    return this.#sizeBytes
   }
 
   /** Yields the current items of all active products, in the order of their handles. */
@@ -147,21 +152,31 @@ export class FeedSegments {
 
   /**
    * Returns a chunk's uncompressed text in UTF-8. Decompressing costs several times as much as sending, so
-   * the text is cached if the memory limit leaves room for it.
+   * the text is cached while the budget leaves room for it.
    */
   getText(chunk: Chunk): Uint8Array {
     const cached = this.#texts.get(chunk)
     const text = cached ?? inflateChunk(chunk)
-    if (cached === null && text.length <= this.#freeBytes) this.#setText(chunk, text)
+    if (cached !== null) return text
+    this.#setText(chunk, text)
+    this.#budget.charge(text.length)
     return text
   }
 
-  get #freeBytes(): number {
-    return this.#sizeBytesMax - this.#sizeBytes - this.#textsSizeBytes
+  /**
+   * Drops texts, and then segments, each beginning with those that were stored last. A download reads all
+   * segments in order, so LRU eviction would drop each one just before the next download needs it.
+   */
+  shrink(sizeBytes: number): void {
+    const targetBytes = this.#sizeBytes - sizeBytes
+    for (const chunk of Array.from(this.#texts.keys()).reverse())
+      if (this.#sizeBytes > targetBytes) this.#setText(chunk, null)
+    for (const [after, segment] of Array.from(this.#segments).reverse())
+      if (this.#sizeBytes > targetBytes) this.#drop(after, segment)
   }
 
   #setText(chunk: Chunk, text: Uint8Array | null): void {
-    this.#textsSizeBytes += (text?.length ?? 0) - (this.#texts.get(chunk)?.length ?? 0)
+    this.#sizeBytes += (text?.length ?? 0) - (this.#texts.get(chunk)?.length ?? 0)
     this.#texts.set(chunk, text)
   }
 
@@ -176,29 +191,23 @@ export class FeedSegments {
     })
   }
 
-  /**
-   * Caches a segment, replacing the cached segments that begin within its range. If the cache is full, the
-   * new segment is not stored, and nothing is evicted. A download reads all segments in order, so LRU
-   * eviction would drop each one just before the next download needs it.
-   */
+  /** Caches a segment, replacing the cached segments that begin within its range. */
   #store(after: string, segment: Segment): void {
-    for (const [key, { chunks, sizeBytes }] of this.#segments) {
-      const isWithin = key > after && (segment.last === null || key < segment.last)
-      if (key !== after && !isWithin) continue
-      this.#segments.delete(key)
-      this.#sizeBytes -= sizeBytes
-      for (const chunk of chunks) {
-        this.#setText(chunk, null)
-        this.#texts.delete(chunk)
-      }
-    }
-    if (this.#sizeBytes + segment.sizeBytes > this.#sizeBytesMax) return
+    for (const [key, old] of this.#segments)
+      if (key === after || (key > after && (segment.last === null || key < segment.last)))
+        this.#drop(key, old)
     this.#segments.set(after, segment)
     this.#sizeBytes += segment.sizeBytes
     for (const chunk of segment.chunks) this.#setText(chunk, null)
-    for (const chunk of this.#texts.keys()) {
-      if (this.#freeBytes >= 0) break
+    this.#budget.charge(segment.sizeBytes)
+  }
+
+  #drop(after: string, { chunks, sizeBytes }: Segment): void {
+    this.#segments.delete(after)
+    this.#sizeBytes -= sizeBytes
+    for (const chunk of chunks) {
       this.#setText(chunk, null)
+      this.#texts.delete(chunk)
     }
   }
 }

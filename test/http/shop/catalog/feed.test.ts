@@ -10,6 +10,7 @@ import { backorderSetting } from '#node/shop/stock/backorders.ts'
 import { allowBackorders, taxRate, configure, setStock } from '#test/fixtures/checkout.ts'
 import { asAdmin, fetchFrom, startShop, stockedShop, type TestNode } from '#test/fixtures/shop.ts'
 import { AdminClient } from '#test/http/admin-client.ts'
+import { CacheBudget } from '#util/cache-budget.ts'
 
 const path = '/feeds/google.xml'
 const price = { amount: 490, currency: 'USD' }
@@ -222,7 +223,7 @@ test('a feed request with a forged host or query neither bypasses the cache nor 
 
 test('feed segments that don’t fit the cache’s memory limit are rendered again for each download', async () => {
   const { app, renders } = await startSegmentedShop()
-  const segments = new FeedSegments(30_000)
+  const segments = new FeedSegments(new CacheBudget(30_000))
   const read = () =>
     Array.fromAsync(
       segments.read({ node: app.node as NodeApi, shopUrl: app.url, i18n: untranslated } as AppContext),
@@ -238,7 +239,7 @@ test('feed segments that don’t fit the cache’s memory limit are rendered aga
 test('the feed cache holds uncompressed texts only in spare memory, and drops them to make room for new segments', async () => {
   const { app, renders } = await startSegmentedShop()
   const sizeBytesMax = 200_000
-  const segments = new FeedSegments(sizeBytesMax)
+  const segments = new FeedSegments(new CacheBudget(sizeBytesMax))
   const measureKeptBytes = async (): Promise<number> => {
     const chunks = await Array.fromAsync(
       segments.read({ node: app.node as NodeApi, shopUrl: app.url, i18n: untranslated } as AppContext),

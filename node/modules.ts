@@ -20,6 +20,7 @@ import { currencyModule } from '#node/shop/currency/module.ts'
 import { discountsModule } from '#node/shop/discounts/module.ts'
 import { erasureModule } from '#node/shop/erasure/module.ts'
 import { eventsModule } from '#node/shop/events/module.ts'
+import { groupsModule } from '#node/shop/groups/module.ts'
 import { imagesModule } from '#node/shop/images/module.ts'
 import { invoicesModule } from '#node/shop/invoices/module.ts'
 import { mailModule } from '#node/shop/mail/module.ts'
@@ -52,6 +53,7 @@ export const essentialModules = [
   cartsModule,
   accountsModule,
   staffModule,
+  groupsModule,
   discountsModule,
   quotesModule,
   contentModule,

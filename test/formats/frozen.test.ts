@@ -56,6 +56,11 @@ const agreedChanges = new Set([
     (order) => [8, 9].map((index) => `${order}.properties.holds.items.enum.${index}`),
   ),
   ...[6, 7].map((index) => `order.release-hold.body.properties.hold.enum.${index}`),
+  // Only a member, so at feature level 5, can get more than 25 gifts.
+  'order-place request.properties.request.properties.gifts.maxItems',
+  ...['place', 'refuse'].map(
+    (verb) => `order.${verb}.body.properties.intent.properties.terms.properties.gifts.maxItems`,
+  ),
   // Zod now names the format differently. Its patterns are the same.
   'checkout.configure.body.properties.settings.properties.taxRates.items.properties.firstDay.format',
 ])

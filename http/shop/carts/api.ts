@@ -45,7 +45,7 @@ async function respondToChange({ shop, context, user }: ShopperRequest, change: 
   try {
     const { cart, acks, wanted } = await shop.node.carts.change(user, change, idempotencyKey(context))
     chargeMetadata({ shop, context }, user, cart, change)
-    return new JsonResult(serializeCart(shop, cart), { 'Souk-Cart-Acks': `${acks}/${wanted}` })
+    return new JsonResult(await serializeCart(shop, cart), { 'Souk-Cart-Acks': `${acks}/${wanted}` })
   } catch (error) {
     rethrowUnless(error, 'not-for-sale')
     const { data = [] } = orderRecordSchema.shape.changes.safeParse(error.data['changes'])
@@ -82,7 +82,7 @@ export const cartRoutes = [
     isTranslated: true,
     response: cartResponse,
     problems: ['no-home'],
-    handler: async ({ shop, user }) => serializeCart(shop, await shop.node.carts.view(user)),
+    handler: async ({ shop, user }) => await serializeCart(shop, await shop.node.carts.view(user)),
   }),
   shopper.post('/api/cart/items', {
     ...addEndpoint,

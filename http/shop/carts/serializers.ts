@@ -20,7 +20,11 @@ export function isAvailable(shop: AppContext, item: CartItemView): boolean {
 }
 
 /** Serializes a cart for the API, with its estimated totals, in the currency of the context. */
-export function serializeCart(shop: AppContext, given: CartView): z.input<typeof cartResponse> {
+export async function serializeCart(
+  shop: AppContext,
+  given: CartView,
+): Promise<z.input<typeof cartResponse>> {
+  const group = await shop.node.quotes.findGroup(given.user)
   const currency = getCurrency(shop)
   const cart = toShownCart(shop, given)
   const items = cart.items.map((item) => ({
@@ -45,7 +49,10 @@ export function serializeCart(shop: AppContext, given: CartView): z.input<typeof
   }))
   const { user, complete, ordering, merged, catalogVersion } = cart
   const home = toVisibleAddress(shop, cart.home)
-  const quoted = translatePromotions(shop, omitDelayedDelivery(shop, cart, shop.node.quotes.estimate(cart)))
+  const quoted = translatePromotions(
+    shop,
+    omitDelayedDelivery(shop, cart, shop.node.quotes.estimate(cart, {}, group)),
+  )
   const estimate = serializeCartQuote(quoted, currency)
   return {
     user,

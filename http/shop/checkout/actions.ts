@@ -64,7 +64,7 @@ async function toRefusalError(
   const explain: { [refusal in Refusal]?: () => ErrorData | Promise<ErrorData> } = {
     'price-changed': () => ({ changes }),
     'not-for-sale': () => ({ changes }),
-    'cart-changed': async () => ({ cart: serializeCart(shop, cart ?? (await readCart(shop, user))) }),
+    'cart-changed': async () => ({ cart: await serializeCart(shop, cart ?? (await readCart(shop, user))) }),
     'already-sold': () => ({ order: order.soldTo ?? Object.values(order.soldTags ?? {})[0] ?? null }),
 
     'out-of-stock': () => ({ shortages: order.shortages ?? [] }),

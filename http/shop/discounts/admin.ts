@@ -39,7 +39,7 @@ import {
 import { truncate } from '#util/unicode.ts'
 import { pathCode } from './actions.ts'
 import { findObstacle, obstacleTexts } from './dependencies.ts'
-import { describeValue, listConditions, summarize } from './describe.ts'
+import { describeUnsaved, describeValue, listConditions, summarize } from './describe.ts'
 import { giftLengthMax, suggestGifts } from './gifts.ts'
 import { createDiscountInputs } from './inputs.ts'
 
@@ -64,7 +64,12 @@ function statusBadge(shop: AppContext, discount: Discount): Html {
 
 function discountRow(shop: AppContext, discount: Discount): (Html | string)[] {
   const { code, title, isAutomatic, uses, usesMax } = discount
-  const conditions = [isAutomatic && t('automatic'), ...listConditions(shop, discount)]
+  const group = shop.node.groups.find(discount.group)
+  const conditions = [
+    isAutomatic && t('automatic'),
+    group && t('only for {names}', { names: group.name }),
+    ...listConditions(shop, discount),
+  ]
     .filter(Boolean)
     .join(' · ')
   return [
@@ -137,10 +142,10 @@ function usesHtml({ staff }: AdminVisit, { code, uses }: Discount): Html {
  * Renders what a discount does, or an empty element for an incomplete form. htmx would keep the previous
  * sentence if a response had only the list of gifts, which is swapped out of band.
  */
-function summaryHtml(shop: AppContext, discount: Omit<DiscountFields, 'code'> | undefined): Html {
+function summaryHtml(shop: AppContext, discount: Omit<DiscountFields, 'code'> | undefined, note = ''): Html {
   const obstacle = discount && findObstacle(shop, discount)
   return html`<span
-    >${discount && summarize(shop, discount)}${obstacle && [' ', strongText(t(obstacleTexts[obstacle]))]}</span
+    >${discount && summarize(shop, discount)}${note && [' ', note]}${obstacle && [' ', strongText(t(obstacleTexts[obstacle]))]}</span
   >`
 }
 
@@ -154,7 +159,8 @@ async function respondWithSummary({ shop, context }: AdminVisit): Promise<Respon
   const values = parseInputs(inputs, typed)
   const q = typed['type'] === 'gift' ? readTrimmed(typed, 'variant').slice(0, giftLengthMax) : ''
   const gifts = q === '' ? [] : await suggestGifts(shop, q)
-  const body = await html`${summaryHtml(shop, values instanceof Invalid ? undefined : values)}
+  const discount = values instanceof Invalid ? undefined : values
+  const body = await html`${summaryHtml(shop, discount, discount && (await describeUnsaved(shop, discount)))}
     <datalist id="variant-list" hx-swap-oob="true">${selectOptions(gifts, '')}</datalist>`
   return shop.responses.html(body.toString())
 }
@@ -187,10 +193,11 @@ const formPages = editPages({
         fields.isAutomatic,
         fields.code,
         stored ? linkHtml(visit.shop, stored.value) : '',
+        fields.group,
         fields.title,
         fields.value,
       ]),
-      section(t('Products'), [fields.collections, fields.excludesReduced]),
+      section(t('Products'), [fields.collections, fields.exceptCollections, fields.excludesReduced]),
       section(t('Conditions'), [
         pair(fields.subtotalMin, fields.quantityMin, fields.usesMax),
         fields.isOncePerCustomer,

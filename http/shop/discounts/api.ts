@@ -29,6 +29,7 @@ import {
   discountStatuses,
   freeShippingMethodsMax,
   getDiscountStatus,
+  keptFields,
   normalizeCode,
   type Discount,
   type DiscountFields,
@@ -93,13 +94,29 @@ const discountBody = z.strictObject({
     .nullable()
     .default(null)
     .describe('The handles of the collections whose products it covers. Null for all products'),
+  exceptCollections: z
+    .array(z.string())
+    .min(1)
+    .max(discountCollectionsMax)
+    .nullable()
+    .optional()
+    .describe(
+      'Only for a promotion. The collections whose products it never covers. If omitted, they stay. Null for none',
+    ),
+  group: z
+    .string()
+    .nullable()
+    .optional()
+    .describe(
+      'Only for a promotion. The id of the customer group whose members get it. If omitted, it stays. Null for everybody',
+    ),
   excludesReduced: z.boolean().default(false).describe('Whether it leaves out items that are on sale'),
   automatic: z
     .boolean()
     .default(false)
     .describe(
       'Whether it is a promotion, which applies without being entered. It then has no `usesMax` or ' +
-        '`oncePerCustomer`, and a new percentage needs `subtotalMin` or `quantityMin`',
+        '`oncePerCustomer`, and a new percentage needs `group`, `subtotalMin` or `quantityMin`',
     ),
   uses: z.int().optional().describe('Ignored, so that a response can be sent back'),
   status: z.string().optional().describe('Ignored'),
@@ -129,6 +146,8 @@ const discountResponse = responseObject('Discount', {
   usesMax: z.int().nullable(),
   oncePerCustomer: z.boolean(),
   collections: z.array(z.string()).nullable(),
+  exceptCollections: z.array(z.string()).optional(),
+  group: z.string().optional().describe('The id of the customer group whose members get the promotion'),
   excludesReduced: z.boolean(),
   automatic: z.boolean(),
   uses: z
@@ -163,7 +182,8 @@ function toResult(shop: AppContext, discount: Discount, headers: HeaderList = {}
  */
 function toFields(shop: AppContext, code: string, body: z.output<typeof discountBody>): DiscountFields {
   const { enabled, oncePerCustomer, uses: _uses, status: _status, obstacle: _obstacle, ...rest } = body
-  const { collections, excludesReduced, automatic, title, quantityMin, ...fields } = rest
+  const { collections, exceptCollections, group, excludesReduced, automatic, title, quantityMin, ...fields } =
+    rest
   const known = listShopMethods(shop)
   const named = (body.value.type === 'free-shipping' && body.value.methods) || []
   const unknown = named.findIndex((name) => !known.includes(name))
@@ -172,6 +192,8 @@ function toFields(shop: AppContext, code: string, body: z.output<typeof discount
   if (missing >= 0) throw invalidField(`collections.${missing}`, 'there is no such collection')
   const scope = omitUndefined({
     collections: collections ? [...new Set(collections)] : undefined,
+    exceptCollections: exceptCollections ? [...new Set(exceptCollections)] : undefined,
+    group: group ?? undefined,
     excludesReduced: excludesReduced || undefined,
     isAutomatic: automatic || undefined,
     title: title ?? undefined,
@@ -199,11 +221,17 @@ function readRevision(context: Context): number | undefined {
   return revision === 0 ? unmatchedRevision : (revision ?? undefined)
 }
 
-async function replace(shop: AppContext, context: Context, fields: DiscountFields): Promise<Discount> {
+async function replace(
+  shop: AppContext,
+  context: Context,
+  body: z.output<typeof discountBody>,
+): Promise<Discount> {
+  const fields = toFields(shop, pathCode(context), body)
+  const kept = keptFields.filter((name) => body[name] === undefined)
   try {
     const mustExist = context.req.header('if-match')?.trim() === '*'
     const revision = mustExist ? (await requireDiscount(shop, context)).revision : readRevision(context)
-    return await shop.node.discounts.put(fields, revision)
+    return await shop.node.discounts.put(fields, revision, kept)
   } catch (error) {
     rethrowUnless(error, 'not-found')
     throw new SoukError('precondition-failed', error.source.message, {}, { cause: error })
@@ -244,9 +272,8 @@ export const discountRoutes = [
     body: discountBody,
     response: discountResponse,
     handler: async ({ shop, context, body }) => {
-      const code = pathCode(context)
-      requireSameAsPath('code', code, body.code)
-      return toResult(shop, await replace(shop, context, toFields(shop, code, body)))
+      requireSameAsPath('code', pathCode(context), body.code)
+      return toResult(shop, await replace(shop, context, body))
     },
   }),
   administrator('discounts:write').delete(`${listPath}/{code}`, {

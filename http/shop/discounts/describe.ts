@@ -44,8 +44,10 @@ export function listConditions(shop: AppContext, discount: Omit<DiscountFields, 
   const { timeZone } = shop.i18n
   const format = (day: string): string => new Date(day).toLocaleDateString(getAdminLanguage(), dayStyle)
   const names = collections?.map((handle) => nameCollection(shop, handle)).join(', ')
+  const excepted = discount.exceptCollections?.map((handle) => nameCollection(shop, handle)).join(', ')
   return [
     names !== undefined && t('only for {names}', { names }),
+    excepted !== undefined && t('not for {names}', { names: excepted }),
     discount.excludesReduced && t('not for reduced items'),
     quantityMin !== undefined && t('when they buy at least {count}', { count: quantityMin }),
     subtotalMin !== null && t('on orders from {amount}', { amount: formatMoney(shop, subtotalMin) }),
@@ -58,7 +60,23 @@ export function listConditions(shop: AppContext, discount: Omit<DiscountFields, 
 /** Returns one sentence that says what a discount does. */
 export function summarize(shop: AppContext, discount: Omit<DiscountFields, 'code'>): string {
   const offer = [describeValue(shop, discount), ...listConditions(shop, discount)].join(', ')
+  const group = shop.node.groups.find(discount.group)
+  if (group) return t('Members of {name} automatically get {offer}.', { name: group.name, offer })
   return discount.isAutomatic
     ? t('Shoppers automatically get {offer}.', { offer })
     : t('Shoppers who enter the code get {offer}.', { offer })
+}
+
+/** Returns a sentence about the reduced variants on which a group's percentage saves nothing, or ''. */
+export async function describeUnsaved(
+  shop: AppContext,
+  discount: Omit<DiscountFields, 'code'>,
+): Promise<string> {
+  const count = await shop.node.memberPrices.countUnsaved(discount)
+  return count === 0
+    ? ''
+    : t(
+        '{count, plural, one {# variant gets} other {# variants get}} no saving, because the price is already that far below the compare-at price.',
+        { count },
+      )
 }

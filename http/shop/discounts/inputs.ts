@@ -9,6 +9,7 @@ import {
   listChecked,
   pair,
   toChecked,
+  type Choice,
   type FormValues,
 } from '#http/core/ui/forms/fields.ts'
 import { Input, Invalid } from '#http/core/ui/forms/input.ts'
@@ -77,14 +78,21 @@ function methodsInput(shop: AppContext, stored?: Discount['value']): Input<strin
   })
 }
 
-/**
- * Returns the checkboxes for the collections that a discount covers. They include collections in `named` that
- * have since been deleted.
- */
-function collectionsInput(shop: AppContext, named: readonly string[] = []): Input<string[] | undefined> {
+/** A list of collections in a form. `name` is its field, and each checkbox is `prefix` and a handle. */
+type CollectionList = {
+  readonly name: string
+  readonly prefix: string
+  readonly label: string
+  readonly hint: string
+}
+
+/** Returns checkboxes for collections. They include collections in `named` that have since been deleted. */
+function collectionsInput(
+  shop: AppContext,
+  { name, prefix, label, hint }: CollectionList,
+  named: readonly string[] = [],
+): Input<string[] | undefined> {
   const handles = new Set([...named, ...shop.node.collections.all.map((summary) => summary.handle)])
-  const prefix = 'collection.'
-  const intro = introText(t('Choose none to cover all products.'))
   return new Input<string[] | undefined>({
     format: (chosen = []) => toChecked(chosen, prefix),
     parse(typed) {
@@ -99,9 +107,33 @@ function collectionsInput(shop: AppContext, named: readonly string[] = []): Inpu
       const list = html`<div class="discount-collections">${boxes}</div>`
       return handles.size === 0
         ? ''
-        : fieldGroup(form, 'collections', t('Only these collections'), [intro, list])
+        : html`<div class="field-${name}">${fieldGroup(form, name, label, [introText(hint), list])}</div>`
     },
   })
+}
+
+/** Returns the checkboxes for the collections that a promotion never covers. */
+export function exceptionsInput(shop: AppContext): Input<string[] | undefined> {
+  return collectionsInput(shop, {
+    name: 'exceptCollections',
+    prefix: 'except.',
+    label: t('Except these collections'),
+    hint: t('For goods with fixed prices, such as books.'),
+  })
+}
+
+/** Returns the choice of who gets a promotion. A shop without customer groups has none. */
+function groupInput(input: InputTypes, { node }: AppContext): Input<string | undefined> {
+  const groups = node.groups.list().map(({ id, name }): Choice => [id, name])
+  if (groups.length === 0) return input.fixed(undefined)
+  const hint = t('A group’s percentage is taken off the regular price, and never adds to a sale.')
+  return input
+    .select(t('Customer group'), [['', t('Everybody')], ...groups], { hint })
+    .convert<string | undefined>(
+      (id) => id || undefined,
+      (id) => id ?? '',
+    )
+    .default(undefined)
 }
 
 /** Returns a checkbox for a field that is true or absent. */
@@ -206,7 +238,18 @@ export function createDiscountInputs(input: InputTypes, shop: AppContext, stored
     ),
     // A stored promotion may lack a title, because the API and earlier releases don't require one.
     title: forPromotion(stored?.title || !stored ? title : title.default(undefined)),
-    collections: collectionsInput(shop, stored?.collections),
+    collections: collectionsInput(
+      shop,
+      {
+        name: 'collections',
+        prefix: 'collection.',
+        label: t('Only these collections'),
+        hint: t('Choose none to cover all products.'),
+      },
+      stored?.collections,
+    ),
+    exceptCollections: forPromotion(exceptionsInput(shop)),
+    group: forPromotion(groupInput(input, shop)),
     excludesReduced: flagInput(
       input,
       'excludesReduced',

@@ -88,7 +88,7 @@ function ordersHtml(orders: ErasureReport['pending'], total: number): Html {
 
 function reportHtml(report: ErasureReport): Html {
   const { account, closedOrders, openOrders, pending, unpaid, invoices } = report
-  const { withdrawals, subscribers, 'gift-cards': giftCards } = report.rowsByModule
+  const { withdrawals, subscribers, groups, 'gift-cards': giftCards } = report.rowsByModule
   const facts = descriptionList({
     [t('Account')]: account ? t('yes') : t('account|none'),
     [t('Orders that are erased at once')]: closedOrders,
@@ -96,6 +96,7 @@ function reportHtml(report: ErasureReport): Html {
     [t('Invoices')]: invoices,
     ...omitUndefined({ [t('Withdrawals')]: withdrawals, [t('Gift cards and store credit')]: giftCards }),
     ...(subscribers !== undefined && { [t('Mailing list')]: subscribers > 0 ? t('yes') : t('no') }),
+    ...(Boolean(groups) && { [t('Customer group')]: t('yes') }),
     ...(report.records > 0 && { [t('Records of extensions')]: report.records }),
   })
   const intro = t(

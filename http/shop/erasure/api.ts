@@ -34,6 +34,7 @@ const erasureReportSchema = responseObject('Erasure', {
     .int()
     .describe('The gift cards and store credit that lose this email. They keep their balances'),
   isSubscriber: z.boolean().describe('Whether the mailing list has this email, in any status'),
+  isMember: z.boolean().describe('Whether a customer group lists this email'),
   records: z.int().describe('The personal records and queued emails of extensions'),
   invoices: z.int().describe('The invoices and credit notes of these orders'),
   invoicesRetainedUntil: z
@@ -47,8 +48,8 @@ const erasureReportSchema = responseObject('Erasure', {
  * are part of the API, so a shop without those modules returns 0 and false.
  */
 function serializeReport({ rowsByModule, ...report }: ErasureReport) {
-  const { withdrawals = 0, subscribers = 0, 'gift-cards': giftCards = 0 } = rowsByModule
-  return { ...report, withdrawals, giftCards, isSubscriber: subscribers > 0 }
+  const { withdrawals = 0, subscribers = 0, groups = 0, 'gift-cards': giftCards = 0 } = rowsByModule
+  return { ...report, withdrawals, giftCards, isSubscriber: subscribers > 0, isMember: groups > 0 }
 }
 
 /** The endpoints that preview and perform an erasure. Operators only. */

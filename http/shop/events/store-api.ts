@@ -17,6 +17,8 @@ export const eventRoutes = [
     problems: ['no-home', 'overloaded', 'too-many-requests'],
     handler: ({ shop, context, user, session }) => {
       const { carts } = shop.node
+      // A non-voter asks a voter for a member's group, so a queue keeps the events in their sequence.
+      let published = Promise.resolve()
       return eventStreamResponse(shop, context, {
         kind: isGuest(user) ? 'guest' : 'account',
         subject: user,
@@ -24,11 +26,17 @@ export const eventRoutes = [
         subscribe: (channel) =>
           shop.node.cartSubscriptions.listen(user, (event) => {
             const publish = (data: object): void => channel.publish(event.kind, JSON.stringify(data))
-            if (cartEvent.is(event)) publish(serializeCart(shop, event.data))
-            if (orderEvent.is(event)) publish(serializeForShopper(shop, event.data))
+            published = published
+              .then(async () => {
+                if (cartEvent.is(event)) publish(await serializeCart(shop, event.data))
+                if (orderEvent.is(event)) publish(serializeForShopper(shop, event.data))
+              })
+              .catch((error: unknown) =>
+                shop.logger.error({ err: error }, 'failed to publish a shopper’s event'),
+              )
           }),
         snapshot: async () => [
-          { event: 'cart', data: JSON.stringify(serializeCart(shop, await carts.view(user))) },
+          { event: 'cart', data: JSON.stringify(await serializeCart(shop, await carts.view(user))) },
         ],
       })
     },

@@ -1,9 +1,12 @@
+import { pick } from 'es-toolkit/object'
 import { z } from 'zod'
 import type { Command, Observer } from '#node/core/log/commands.ts'
 import type { ApplyOutcome } from '#node/core/log/outcome.ts'
 import { command, failed, staleRevision, succeeded } from '#node/core/module.ts'
 import { collectionRecords } from '#node/shop/collections/collection.ts'
+import { groupsLevel } from '#node/shop/groups/group.ts'
 import { writeRecords, type RecordsWrite } from '#node/shop/records/commands.ts'
+import { largeSettingSizeBytesMax } from '#node/shop/records/stored-size.ts'
 import { watch, type Describe } from '#util/audit.ts'
 import { withValues, type Message } from '#util/message.ts'
 import { describeUnknownField, findUnknownField } from '#util/stored.ts'
@@ -13,6 +16,10 @@ import {
   discountFieldsSchema,
   discountSchema,
   discountsWithCollectionsMax,
+  findPromotionField,
+  groupPromotionsMax,
+  isPlainPercentage,
+  keptFields,
   type Discount,
   type DiscountFields,
 } from './discount.ts'
@@ -42,12 +49,31 @@ function checkKnownFields(before: Discount | null): ApplyOutcome<never> | null {
  * Returns whether a promotion lowers the price for every shopper. That is a sale, and the lowest price of 30
  * days would have to count it (Directive 98/6/EC, article 6a).
  */
-function isUnconditional({ isAutomatic, value, subtotalMin, quantityMin = 1 }: DiscountFields): boolean {
-  return isAutomatic === true && value.type === 'percent' && !subtotalMin && quantityMin === 1
+function isUnconditional(fields: DiscountFields): boolean {
+  return fields.isAutomatic === true && fields.group === undefined && isPlainPercentage(fields)
+}
+
+function reject(message: Message, path = 'automatic'): ApplyOutcome<never> {
+  return failed('invalid-request', message, { errors: [{ path, message }] })
+}
+
+/** Checks that a discount may have its group and its excepted collections, and that those exist. */
+function checkKeptFields(rows: DiscountRows, fields: DiscountFields): ApplyOutcome<never> | null {
+  const { group, exceptCollections = [] } = fields
+  if (keptFields.every((name) => fields[name] === undefined)) return null
+  if (!rows.supports({ level: groupsLevel }))
+    return failed('conflict', 'this can be saved only after the upgrade is finalized')
+  if (!fields.isAutomatic)
+    return reject('is only for a promotion, which applies automatically', findPromotionField(fields))
+  if (group !== undefined && rows.groups.find(group) === undefined)
+    return reject('there is no such customer group', 'group')
+  return exceptCollections.some((handle) => rows.records.getHead(collectionRecords.kind, handle) === null)
+    ? reject('there is no such collection', 'exceptCollections')
+    : null
 }
 
 /**
- * Checks the rules for promotions: there are at most `automaticDiscountsMax`, and they can't limit their uses.
+ * Checks the rules for promotions: their number is limited, and they can't limit their uses.
  * Such a limit could refuse an order whose shopper never asked for a discount. Also, every node prices carts,
  * but only voters know the number of uses.
  */
@@ -57,8 +83,6 @@ function checkAutomatic(
   before: Discount | null,
 ): ApplyOutcome<never> | null {
   if (!fields.isAutomatic) return null
-  const reject = (message: Message, path = 'automatic') =>
-    failed('invalid-request', message, { errors: [{ path, message }] })
   if (isUnconditional(fields) && (before === null || !isUnconditional(before)))
     return reject(
       'an automatic percentage needs a minimum order or quantity; to lower prices for everybody, start a sale',
@@ -70,7 +94,14 @@ function checkAutomatic(
     return reject('there is no such variant', 'value.variant')
   if (fields.usesMax !== null || fields.isOncePerCustomer)
     return reject('a promotion can’t limit its uses, in all or per customer')
-  const count = discounts.listAutomatic().filter(({ code }) => code !== fields.code).length
+  const others = discounts.listAutomatic().filter(({ code }) => code !== fields.code)
+  if (Buffer.byteLength(JSON.stringify([...others, fields])) > largeSettingSizeBytesMax)
+    return failed('too-large', 'the promotions are too large together; delete those that have ended')
+  const count = others.filter(({ group }) => group === fields.group).length
+  if (fields.group !== undefined)
+    return count < groupPromotionsMax
+      ? null
+      : reject(withValues('a customer group can have at most {count} promotions', { count }), 'group')
   return count < automaticDiscountsMax
     ? null
     : reject(withValues('a shop can have at most {count} promotions', { count }))
@@ -91,17 +122,29 @@ function watchDiscount({ discounts }: DiscountRows, code: string): Describe {
   })
 }
 
-/** Creates or replaces a discount. */
+/** Creates or replaces a discount. It keeps the stored `keptFields` that `fields` omits, except those in `clears`. */
 export const putDiscount = command('discount.put', {
   level: 1,
-  body: z.object({ fields: discountFieldsSchema, revision: revisionSchema }),
+  body: z.object({
+    fields: discountFieldsSchema,
+    revision: revisionSchema,
+    clears: z.array(z.enum(keptFields)).optional(),
+  }),
   result: discountSchema,
-  apply(rows: DiscountRows, { fields, revision }, { index }) {
+  apply(rows: DiscountRows, { fields: given, revision, clears = [] }, { index }) {
     const { discounts } = rows
-    const before = discounts.get(fields.code)
+    const before = discounts.get(given.code)
+    const kept =
+      before &&
+      pick(
+        before,
+        keptFields.filter((name) => given[name] === undefined && !clears.includes(name)),
+      )
+    const fields = { ...given, ...kept }
     const rejection =
       checkRevision(before, revision) ??
       checkKnownFields(before) ??
+      checkKeptFields(rows, fields) ??
       checkAutomatic(rows, fields, before) ??
       checkCollections(rows, fields)
     if (rejection !== null) return rejection

@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { isFurther, type SellingCurrency } from '#node/shop/currency/conversion.ts'
 import { priceFee, toAmountOff, toThreshold } from '#node/shop/currency/prices.ts'
+import { groupIdSchema, groupsMax } from '#node/shop/groups/group.ts'
 import { toFieldErrors, type FieldError } from '#util/field-errors.ts'
 import { omitUndefined, text, variantIdSchema } from '#util/id-schemas.ts'
 import {
@@ -82,11 +83,17 @@ export const discountCollectionsMax = 50
  * them in one log entry.
  */
 export const discountsWithCollectionsMax = 1_000
-/** The most promotions, including expired ones. Each is tried whenever a cart is priced. */
+/** The most promotions for everybody, including expired ones. Each is tried whenever a cart is priced. */
 export const automaticDiscountsMax = 25
+/** The most promotions of one group, beside those for everybody. */
+export const groupPromotionsMax = 5
+/** The most promotions for everybody and for all groups together. */
+export const allPromotionsMax = automaticDiscountsMax + groupsMax * groupPromotionsMax
 
 /** The variant of each gift that a shopper saw. Each promotion gives at most one gift. */
-export const giftsSchema = z.array(variantIdSchema).max(automaticDiscountsMax)
+export const giftsSchema = z.array(variantIdSchema).max(automaticDiscountsMax + groupPromotionsMax)
+
+const handlesSchema = z.array(text().min(1).max(255)).min(1).max(discountCollectionsMax)
 
 export const discountFieldsSchema = z.object({
   code: discountCodeSchema,
@@ -104,7 +111,7 @@ export const discountFieldsSchema = z.object({
    */
   isOncePerCustomer: z.boolean(),
   /** The handles of the collections whose products it covers. Absent for all products. */
-  collections: z.array(text().min(1).max(255)).min(1).max(discountCollectionsMax).optional(),
+  collections: handlesSchema.optional(),
   /** Set if the discount does not apply to items that already cost less than their regular price. */
   excludesReduced: z.literal(true).optional(),
   /**
@@ -116,9 +123,21 @@ export const discountFieldsSchema = z.object({
   title: text().min(1).max(promotionTitleLengthMax).optional(),
   /** The fewest units that the promotion must cover in the cart. */
   quantityMin: unitsSchema.optional(),
+  /** The customer group whose members get the promotion. Absent if everybody gets it. */
+  group: groupIdSchema.optional(),
+  /** The handles of the collections whose products the promotion never covers, such as books at fixed prices. */
+  exceptCollections: handlesSchema.optional(),
 })
 /** The fields of a discount that staff set. */
 export type DiscountFields = z.infer<typeof discountFieldsSchema>
+
+/**
+ * The fields that narrow a promotion, and that older programs don't know. A change that omits such a field
+ * keeps it, or an older program would give the trade's price to everybody.
+ */
+export const keptFields = ['group', 'exceptCollections'] as const
+/** One of `keptFields`. */
+export type KeptField = (typeof keptFields)[number]
 
 /** Returns whether a discount has a value that a code can have. */
 export function isCode<Fields extends DiscountFields>(
@@ -127,9 +146,15 @@ export function isCode<Fields extends DiscountFields>(
   return discount.value.type !== 'multi-buy' && discount.value.type !== 'gift'
 }
 
+/** Returns whether a discount is a percentage without a minimum, which lowers the price of a single unit. */
+export function isPlainPercentage({ value, subtotalMin, quantityMin = 1 }: DiscountFields): boolean {
+  return value.type === 'percent' && !subtotalMin && quantityMin === 1
+}
+
 /** Returns the path of the first field that only a promotion can have, if any. */
-function findPromotionField(fields: DiscountFields): string | undefined {
-  return isCode(fields) ? (['title', 'quantityMin'] as const).find((name) => fields[name]) : 'value.type'
+export function findPromotionField(fields: DiscountFields): string | undefined {
+  const names = ['title', 'quantityMin', ...keptFields] as const
+  return isCode(fields) ? names.find((name) => fields[name]) : 'value.type'
 }
 
 /**
@@ -224,6 +249,8 @@ export const appliedPromotionSchema = z.object({
   amount: z.int(),
   /** The variant of a gift. */
   variant: variantIdSchema.optional(),
+  /** The customer group, if only its members got the promotion. */
+  group: groupIdSchema.optional(),
 })
 /** A promotion that an order got. */
 export type AppliedPromotion = z.infer<typeof appliedPromotionSchema>

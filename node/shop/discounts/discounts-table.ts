@@ -1,15 +1,16 @@
 import { hash } from 'node:crypto'
 import { formatInstant } from '#node/core/log/outcome.ts'
 import type { Database } from '#node/core/module.ts'
-import type { AccountRows } from '#node/shop/accounts/accounts-table.ts'
 import type { SellingCurrency } from '#node/shop/currency/conversion.ts'
 import { PublishingTable, type AppendEvent } from '#node/shop/events/events-table.ts'
-import type { SettingRows } from '#node/shop/settings/settings-table.ts'
+import type { GroupId } from '#node/shop/groups/group.ts'
+import type { GroupRows } from '#node/shop/groups/groups-table.ts'
 import { ascending } from '#util/comparators.ts'
 import { foldEmail } from '#util/email.ts'
 import type { LogIndex, OrderId, UserId } from '#util/ids.ts'
+import { withValues } from '#util/message.ts'
 import {
-  automaticDiscountsMax,
+  allPromotionsMax,
   checkConditions,
   convertDiscount,
   getDiscountStatus,
@@ -27,7 +28,7 @@ import type { ScopeRows } from './scope.ts'
 export const discountEventTypes = ['discount.created', 'discount.updated', 'discount.deleted'] as const
 
 /** The `shop.db` tables that discount commands use. */
-export type DiscountRows = AccountRows & ScopeRows & { readonly discounts: DiscountTable }
+export type DiscountRows = GroupRows & ScopeRows & { readonly discounts: DiscountTable }
 
 /** The customer who uses a discount code. For a guest who has since logged in, `user` is the account. */
 export type Customer = { readonly user: UserId; readonly email?: string | undefined }
@@ -42,7 +43,7 @@ const hasAnySetting = 'discounts.exist'
 export const automaticSetting = 'discounts.automatic'
 
 type Row = { id: number; revision: LogIndex; uses: number; json: string }
-type Rows = Pick<AccountRows & SettingRows, 'settings' | 'calendarMs'>
+type Rows = Pick<GroupRows, 'settings' | 'calendarMs' | 'groups'>
 type Key = Pick<Discount, 'id' | 'code'>
 
 function toDiscount({ json, ...row }: Row): Discount {
@@ -57,11 +58,19 @@ function hashEmail(email: string): string {
 export class DiscountTable extends PublishingTable<typeof discountEventTypes> {
   readonly #rows: Rows
   #automatic: { readonly newestIndex: LogIndex; readonly discounts: readonly Discount[] } | null = null
+  /** The results of `listOffered`, for the current result of `listAutomatic`. */
+  readonly #offered = new WeakMap<object, Map<GroupId | undefined, readonly Discount[]>>()
 
   constructor(database: Database, rows: Rows, appendEvent: AppendEvent<typeof discountEventTypes>) {
     super(database, appendEvent)
     this.#rows = rows
     this.connection.onReset('records', () => (this.#automatic = null))
+    rows.groups.guardDeletion(({ id }) => {
+      const code = this.listAutomatic().find(({ group }) => group === id)?.code
+      return code === undefined
+        ? null
+        : withValues('the promotion {code} is only for this group; delete that promotion first', { code })
+    })
   }
 
   /** Returns whether the shop has a code that shoppers enter. It also works on a non-voter. */
@@ -69,7 +78,7 @@ export class DiscountTable extends PublishingTable<typeof discountEventTypes> {
     return this.#rows.settings.get(hasAnySetting)?.json === 'true'
   }
 
-  /** Returns the promotions, sorted by code, with `uses` set to 0. It also works on a non-voter. */
+  /** Returns all promotions, sorted by code, with `uses` set to 0. It also works on a non-voter. */
   listAutomatic(): readonly Discount[] {
     const newestIndex = this.#rows.settings.newestIndex()
     if (this.#automatic?.newestIndex !== newestIndex) {
@@ -77,6 +86,21 @@ export class DiscountTable extends PublishingTable<typeof discountEventTypes> {
       this.#automatic = { newestIndex, discounts: JSON.parse(json) as Discount[] }
     }
     return this.#automatic.discounts
+  }
+
+  /** Returns those of `listAutomatic` that a member of a group gets, or that everybody gets. */
+  listOffered(group?: GroupId): readonly Discount[] {
+    const all = this.listAutomatic()
+    return this.#offered
+      .getOrInsertComputed(all, () => new Map())
+      .getOrInsertComputed(group, () => all.filter((one) => one.group === undefined || one.group === group))
+  }
+
+  /** Returns the codes of the promotions that except a collection. It also works on a non-voter. */
+  listExcepting(collection: string): string[] {
+    return this.listAutomatic().flatMap((one) =>
+      one.exceptCollections?.includes(collection) ? one.code : [],
+    )
   }
 
   /**
@@ -95,7 +119,7 @@ export class DiscountTable extends PublishingTable<typeof discountEventTypes> {
     // Clear the cache explicitly. It is keyed by log index, which stays the same if one log entry changes
     // several codes.
     this.#automatic = null
-    const hasAny = this.list('', automaticDiscountsMax + 1).some(({ isAutomatic }) => !isAutomatic)
+    const hasAny = this.list('', allPromotionsMax + 1).some(({ isAutomatic }) => !isAutomatic)
     if (hasAny !== this.hasAny()) this.#rows.settings.put(hasAnySetting, hasAny, index)
   }
 
@@ -117,7 +141,8 @@ export class DiscountTable extends PublishingTable<typeof discountEventTypes> {
     currency?: SellingCurrency,
   ): (Discount & AppliedDiscount) | DiscountRefusal {
     const discount = this.get(code)
-    if (discount === null) return { reason: 'unknown' }
+    // Only members may learn of a group's promotions, and they need no code.
+    if (discount === null || discount.group !== undefined) return { reason: 'unknown' }
     if (!discount.isAutomatic && isCode(discount)) return convertDiscount(discount, currency)
     // Treat a promotion that has not started as unknown, so that nobody can find a campaign by guessing codes.
     const status = getDiscountStatus(discount, at)
@@ -157,10 +182,12 @@ export class DiscountTable extends PublishingTable<typeof discountEventTypes> {
 
   /** Changes a collection's handle in the discounts that name it. */
   renameCollection(from: string, to: string, index: LogIndex): void {
-    for (const code of this.listNaming(from)) {
+    const rename = (handles: string[] | undefined) =>
+      handles && [...new Set(handles.map((handle) => (handle === from ? to : handle)))]
+    for (const code of new Set([...this.listNaming(from), ...this.listExcepting(from)])) {
       const { id: _id, revision: _revision, uses: _uses, ...fields } = this.get(code)!
-      const collections = new Set(fields.collections!.map((handle) => (handle === from ? to : handle)))
-      this.put({ ...fields, collections: [...collections] }, index)
+      const [collections, exceptCollections] = [fields.collections, fields.exceptCollections].map(rename)
+      this.put({ ...fields, collections, exceptCollections }, index)
     }
   }
 

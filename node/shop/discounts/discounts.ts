@@ -2,11 +2,16 @@ import { z } from 'zod'
 import type { Core } from '#node/core/core.ts'
 import { formatInstant } from '#node/core/log/outcome.ts'
 import { query } from '#node/core/module.ts'
+import { collectionRecords } from '#node/shop/collections/collection.ts'
 import { isFurther, sellingCurrencySchema, type SellingCurrency } from '#node/shop/currency/conversion.ts'
-import { notFound } from '#util/errors.ts'
+import { groupsLevel } from '#node/shop/groups/group.ts'
+import { settingsKind } from '#node/shop/records/commands.ts'
+import type { RecordService } from '#node/shop/records/records.ts'
+import { conflict, notFound } from '#util/errors.ts'
 import { requireValid } from '#util/field-errors.ts'
 import { text, userIdSchema } from '#util/id-schemas.ts'
 import type { UserId } from '#util/ids.ts'
+import { withValues } from '#util/message.ts'
 import { deleteDiscount, putDiscount } from './commands.ts'
 import {
   appliedDiscountSchema,
@@ -15,12 +20,14 @@ import {
   discountRefusalSchema,
   discountSchema,
   findDiscountErrors,
+  keptFields,
+  type KeptField,
   type AppliedDiscount,
   type Discount,
   type DiscountFields,
   type DiscountRefusal,
 } from './discount.ts'
-import type { DiscountRows } from './discounts-table.ts'
+import { automaticSetting, type DiscountRows } from './discounts-table.ts'
 
 const getQuery = query('discount', {
   level: 1,
@@ -50,9 +57,30 @@ const checkQuery = query('discount-check', {
 })
 
 /**
+ * Refuses to delete a collection that a promotion excepts, because that would widen the promotion. The deletion
+ * also depends on the promotions' revision, so it fails if a promotion has excepted the collection meanwhile.
+ */
+function guardExceptedCollections(shop: DiscountRows, records: RecordService): void {
+  records.follow(collectionRecords, (batch, handle, renamedTo) => {
+    if (renamedTo !== null) return
+    const revision = shop.settings.get(automaticSetting)?.revision ?? 0
+    batch.require({ kind: settingsKind, id: automaticSetting, revision })
+    const [code] = shop.discounts.listExcepting(handle)
+    if (code !== undefined)
+      throw conflict(
+        withValues('the promotion {code} excepts this collection; change that promotion first', { code }),
+      )
+  })
+}
+
+/**
  * Reads and changes discount codes, which only voters store. Every method expects codes from `normalizeCode`.
  */
-export function createDiscountService({ clusterTime, log, shop }: Core<DiscountRows>) {
+export function createDiscountService(
+  { clusterTime, log, shop }: Core<DiscountRows>,
+  records: RecordService,
+) {
+  guardExceptedCollections(shop, records)
   log.handleQuery(getQuery, ({ code }) => shop.discounts.get(code))
   log.handleQuery(listQuery, ({ after, limit }) => shop.discounts.list(after, limit))
   log.handleQuery(namingQuery, ({ collection }) => shop.discounts.listNaming(collection))
@@ -122,13 +150,18 @@ export function createDiscountService({ clusterTime, log, shop }: Core<DiscountR
     },
 
     /**
-     * Creates or replaces a discount. `revision` is a precondition, and 0 requires a new code.
+     * Creates or replaces a discount. `revision` is a precondition, and 0 requires a new code. The `kept` fields keep
+     * their stored values if `fields` omits them.
      * @throws `invalid-request` with `errors` by field, `conflict`, `not-found`, `precondition-failed`,
      * `no-primary`, `outcome-unknown`
      */
-    async put(fields: DiscountFields, revision?: number): Promise<Discount> {
+    async put(fields: DiscountFields, revision?: number, kept: readonly KeptField[] = []): Promise<Discount> {
       requireValid(findDiscountErrors(fields))
-      return await log.submit(putDiscount, { fields, revision }, { waitLocal: true })
+      // An older primary refuses `clears`. Below that level, no discount has a field to clear.
+      const clearing = log.supports({ level: groupsLevel }) && {
+        clears: keptFields.filter((name) => !kept.includes(name)),
+      }
+      return await log.submit(putDiscount, { fields, revision, ...clearing }, { waitLocal: true })
     },
 
     /** Deletes a discount. Throws like `put`. */

@@ -1,6 +1,8 @@
 import { defineModule } from '#node/core/module.ts'
 import { accountsModule } from '#node/shop/accounts/module.ts'
 import { collectionsModule } from '#node/shop/collections/module.ts'
+import { groupsModule } from '#node/shop/groups/module.ts'
+import { recordsModule } from '#node/shop/records/module.ts'
 import { settingsModule } from '#node/shop/settings/module.ts'
 import { deleteDiscount, observeCollections, putDiscount } from './commands.ts'
 import { discountSchema } from './discount.ts'
@@ -10,7 +12,7 @@ import { createDiscountService } from './discounts.ts'
 /** Discount codes and promotions. The log entry that places an order also counts their uses. */
 export const discountsModule = defineModule({
   name: 'discounts',
-  needs: [settingsModule, accountsModule, collectionsModule],
+  needs: [recordsModule, settingsModule, accountsModule, collectionsModule, groupsModule],
   tables: { discounts: 'voters', discount_uses: 'voters' },
   migrations: {
     shop: [
@@ -47,5 +49,5 @@ export const discountsModule = defineModule({
     },
     load: ({ discounts }, { subject }) => ({ discount: discounts.get(subject) }),
   },
-  create: (core) => ({ discounts: createDiscountService(core) }),
+  create: (core, { records }) => ({ discounts: createDiscountService(core, records) }),
 })

@@ -18,7 +18,7 @@ import type { RecordRows } from '#node/shop/records/records-table.ts'
 import { normalize } from '#node/shop/search/text/characters.ts'
 import type { VariantId } from '#util/ids.ts'
 import type { CatalogAmount, OrderAmount } from '#util/money.ts'
-import type { AppliedDiscount } from './discount.ts'
+import type { AppliedDiscount, DiscountFields } from './discount.ts'
 
 /** The tables that decide what a discount covers. Every node has them. */
 export type ScopeRows = Pick<CatalogRows, 'products'> & Pick<RecordRows, 'records'>
@@ -106,7 +106,7 @@ function createMemberFinder(rows: ScopeRows, items: readonly (Item | null)[], fi
   return (handle: string): bigint => found.getOrInsertComputed(handle, find)
 }
 
-type Limits = Pick<AppliedDiscount, 'collections' | 'excludesReduced'>
+type Limits = Pick<DiscountFields, 'collections' | 'exceptCollections' | 'excludesReduced'>
 
 /** Decides which of a cart's lines each discount covers. */
 export type Scope<Line> = {
@@ -138,16 +138,17 @@ export function createScope<Line extends ScopeLine>(
   rows.products.preload(lines)
   let read: readonly (Item | null)[] | undefined
   let findMembers: ((handle: string) => bigint) | undefined
-  const listCovered = ({ collections, excludesReduced }: Limits): readonly Line[] => {
-    if (collections === undefined && !excludesReduced) return lines
+  const listCovered = ({ collections, exceptCollections, excludesReduced }: Limits): readonly Line[] => {
+    if (collections === undefined && exceptCollections === undefined && !excludesReduced) return lines
     const items = (read ??= readItems(rows, lines, currency))
-    let members = 0n
+    let members = collections === undefined ? (1n << BigInt(lines.length)) - 1n : 0n
     findMembers ??= createMemberFinder(rows, items, filters)
     for (const handle of collections ?? []) members |= findMembers(handle)
+    for (const handle of exceptCollections ?? []) members &= ~findMembers(handle)
     const digits = members.toString(2)
     return lines.filter((_line, index) => {
       const item = items[index]
-      const isListed = collections === undefined || digits[digits.length - 1 - index] === '1'
+      const isListed = digits[digits.length - 1 - index] === '1'
       return item && isListed && !(excludesReduced && item.isReduced)
     })
   }

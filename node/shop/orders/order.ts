@@ -4,6 +4,7 @@ import { userEvent } from '#node/core/cluster/user-events.ts'
 import { variantReferenceShape } from '#node/shop/catalog/variant.ts'
 import { sellingCurrencySchema } from '#node/shop/currency/conversion.ts'
 import { discountRefusalSchema } from '#node/shop/discounts/discount.ts'
+import { groupIdSchema } from '#node/shop/groups/group.ts'
 import { shortageSchema } from '#node/shop/stock/stock.ts'
 import {
   orderIdSchema,
@@ -128,6 +129,11 @@ export const orderRecordSchema = z.object({
   locale: requestLocaleSchema,
   /** The translations with which the order was sold, from feature level 3 on. See `customer-texts.ts`. */
   customerTexts: z.record(text(), text()).optional(),
+  /**
+   * The customer group of which the customer was a member, or that staff chose. It never changes, and an
+   * exchange has that of its original order.
+   */
+  group: groupIdSchema.optional(),
   /** Absent if the order is free, or the shop offered no method. */
   paymentMethod: paymentMethodSchema.optional(),
   /** The order expires if no payment has arrived by then. */

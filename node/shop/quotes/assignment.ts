@@ -3,13 +3,19 @@
  * that are still free. This file searches for the sequence of turns that saves most.
  */
 
+import { sumBy } from 'es-toolkit/math'
 import { sumValue } from '#node/shop/carts/pricing.ts'
 import type { Discount } from '#node/shop/discounts/discount.ts'
 import { descending } from '#util/comparators.ts'
 import { computeSaving, type CartLine } from './promotions.ts'
 
 /** A promotion or a code, with the lines that it covers. */
-export type Rival = { readonly discount: Pick<Discount, 'value'>; readonly covered: readonly CartLine[] }
+export type Rival = {
+  readonly discount: Pick<Discount, 'value' | 'group'>
+  readonly covered: readonly CartLine[]
+  /** For a group's percentage: what it saves on each covered line, whichever other lines it takes. */
+  readonly savings?: ReadonlyMap<CartLine, number>
+}
 
 /** A rival with the lines that it takes as `covered`, and what it saves on those, in minor units. */
 type Claim = Rival & { readonly saving: number }
@@ -28,7 +34,10 @@ function listClaims<One extends Rival>(rivals: readonly One[], claims: readonly 
   return rivals
     .map((rival) => {
       const covered = rival.covered.filter((line) => !taken.has(line))
-      const saving = computeSaving(rival.discount.value, covered)
+      const { discount, savings } = rival
+      const saving = savings
+        ? sumBy(covered, (line) => savings.get(line)!)
+        : computeSaving(discount.value, covered)
       return { ...rival, covered, saving, share: saving / sumValue(covered) }
     })
     .filter(({ saving }) => saving > 0)

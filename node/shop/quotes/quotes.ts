@@ -1,3 +1,4 @@
+import { compact, minBy } from 'es-toolkit/array'
 import type { Core } from '#node/core/core.ts'
 import { formatInstant } from '#node/core/log/outcome.ts'
 import type { CartView } from '#node/shop/carts/cart.ts'
@@ -13,6 +14,8 @@ import {
 } from '#node/shop/discounts/discount.ts'
 import type { DiscountService } from '#node/shop/discounts/discounts.ts'
 import { createScope, type FilterCache } from '#node/shop/discounts/scope.ts'
+import type { GroupId } from '#node/shop/groups/group.ts'
+import type { GroupService } from '#node/shop/groups/groups.ts'
 import type { SettingsService } from '#node/shop/settings/settings.ts'
 import type { StockRows } from '#node/shop/stock/stock-table.ts'
 import type { StoreId } from '#node/shop/stock/stores.ts'
@@ -24,7 +27,14 @@ import { LruMap } from '#util/lru.ts'
 import type { OrderAmount } from '#util/money.ts'
 import { trackReads } from '#util/read-set.ts'
 import { TimeSlice } from '#util/timing.ts'
-import { canCarryGift, delaysParcel, listGiftVariants, listQuotes, type BestQuoteRows } from './best-quote.ts'
+import {
+  canCarryGift,
+  delaysParcel,
+  findGuestBasket,
+  listGiftVariants,
+  listQuotes,
+  type BestQuoteRows,
+} from './best-quote.ts'
 import { getHome, listShippingCountries, type CheckoutSettings } from './checkout-settings.ts'
 import { submitSettings } from './commands.ts'
 import { areStocksInDoubt, findLacking, guessLevels, isSoldOutEverywhere } from './known-stock.ts'
@@ -93,6 +103,7 @@ export class QuoteService {
   readonly #context: Core<BestQuoteRows & StockRows>
   readonly #settings: SettingsService
   readonly #discounts: DiscountService
+  readonly #groups: GroupService
   /** Returns the local checkout settings, which normally lag by under a second. */
   readonly settings = trackReads({
     version: () => this.#context.shop.settings.newestIndex(),
@@ -121,12 +132,16 @@ export class QuoteService {
     context: Core<BestQuoteRows & StockRows>,
     settings: SettingsService,
     discounts: DiscountService,
+    groups: GroupService,
   ) {
     this.#context = context
     this.#settings = settings
     this.#discounts = discounts
+    this.#groups = groups
     startScheduledRates(context)
-    context.log.handleQuery(quoteQuery, ({ cart, ...request }) => this.#quoteLocally(cart, request))
+    context.log.handleQuery(quoteQuery, ({ cart, ...request }) =>
+      this.#quoteLocally(cart, request, context.shop.groups.findForUser(cart.user)?.group.id),
+    )
   }
 
   /** The value of `settings`, for callers that don't need its revision. */
@@ -227,11 +242,12 @@ export class QuoteService {
   /**
    * Prices a cart without a code, but with the shop's promotions. With no choices, it estimates the
    * first shipping method to the shop's own location. The other methods are listed with the same discounts.
+   * `group` is the result of `findGroup`.
    */
-  estimate(whole: CartView, choices: Omit<QuoteRequest, 'discountCode'> = {}): CartQuote {
+  estimate(whole: CartView, choices: Omit<QuoteRequest, 'discountCode'> = {}, group?: GroupId): CartQuote {
     const cart = this.selectNextOrder(whole)
     const orderable = this.#omitUnavailable(cart)
-    const { priced } = this.#price(orderable, choices)
+    const { priced } = this.#price(orderable, choices, group)
     // Leave a gift out of the hash if only voters know whether it is in stock. Otherwise this node would give
     // out the same hash again after each refusal.
     const gifts = listGiftVariants(priced.quote).filter((gift) => !this.#isGiftInDoubt(gift, orderable))
@@ -246,12 +262,21 @@ export class QuoteService {
     const cart = this.selectNextOrder(whole)
     const orderable = this.#omitUnavailable(cart)
     const options = { prefersPrimary: true, isLinearizable: false, timeoutMs: primaryTimeoutMs }
-    const quoted = this.#mayDifferFromPrimary(orderable)
+    const group = await this.findGroup(cart.user)
+    const quoted = this.#mayDifferFromPrimary(orderable, group)
       ? await this.#context.log
           .query(quoteQuery, { cart: orderable, ...request }, options)
           .catch(ignoreExpected)
       : null
-    return toCartQuote(cart, orderable, quoted ?? (await this.#quoteLocally(orderable, request)))
+    return toCartQuote(cart, orderable, quoted ?? (await this.#quoteLocally(orderable, request, group)))
+  }
+
+  /**
+   * Returns the group whose promotions a shopper gets. If no voter responds in time, the shopper sees a guest's
+   * prices, at which a member can order too.
+   */
+  async findGroup(user: UserId): Promise<GroupId | undefined> {
+    return (await this.#groups.findForUser(user, primaryTimeoutMs).catch(ignoreExpected))?.group.id
   }
 
   /** Returns whether a variant is the amount of a gift card. */
@@ -346,7 +371,7 @@ export class QuoteService {
    * Returns whether this node may price a cart differently than the primary. If so, the quote must come from
    * the primary, or the shopper would see the same wrong total again after every refusal.
    */
-  #mayDifferFromPrimary(cart: CartView): boolean {
+  #mayDifferFromPrimary(cart: CartView, group: GroupId | undefined): boolean {
     const { clock, log, members, release, selfId, shop } = this.#context
     const primary = log.primary()?.id ?? selfId
     if (primary === selfId) return false
@@ -355,12 +380,16 @@ export class QuoteService {
     const isInDoubt = ({ value }: Discount): boolean =>
       value.type === 'gift' &&
       (this.#isGiftInDoubt(value.variant, cart) || isGuessed([{ variant: value.variant, quantity: 1 }]))
-    if (this.#listActive().some(isInDoubt) || isGuessed(cart.items)) return true
+    if (this.#listActive(group).some(isInDoubt) || isGuessed(cart.items)) return true
     const sinceRefusalMs = clock.monotonicMs() - (this.#refusedAtMs.peek(cart.user) ?? -Infinity)
     return members.get(primary)?.release !== release || sinceRefusalMs < hourMs
   }
 
-  async #quoteLocally(cart: CartView, { discountCode, ...choices }: QuoteRequest): Promise<PricedCart> {
+  async #quoteLocally(
+    cart: CartView,
+    { discountCode, ...choices }: QuoteRequest,
+    group: GroupId | undefined,
+  ): Promise<PricedCart> {
     const { clock, shop } = this.#context
     const found =
       discountCode === undefined
@@ -371,7 +400,7 @@ export class QuoteService {
             cart.user,
             shop.currency.resolve(cart.currency),
           )
-    const { priced, isDiscounted, findPayable } = this.#price(cart, choices, found)
+    const { priced, isDiscounted, findPayable } = this.#price(cart, choices, group, found)
     if (!isDiscounted || choices.destination === undefined) return priced
     // If an extension replaces the merchant's rates, a method that only a discount makes free is
     // missing from a quote without that discount. List that method too, so that the shopper can return to it.
@@ -389,9 +418,10 @@ export class QuoteService {
     return { ...priced, shippingOptions }
   }
 
-  #listActive(): Discount[] {
+  /** Returns the active promotions for a member of `group`, or else for everybody. */
+  #listActive(group?: GroupId): Discount[] {
     const { shop, clusterTime } = this.#context
-    const promotions = shop.discounts.listAutomatic()
+    const promotions = shop.discounts.listOffered(group)
     const at = promotions.length === 0 ? '' : formatInstant(clusterTime.calendarMs())
     return promotions.filter((promotion) => getDiscountStatus(promotion, at) === 'active')
   }
@@ -420,14 +450,19 @@ export class QuoteService {
    * Prices a cart. `code` is the result of checking the entered code, if there is one. `findPayable` prices
    * the same cart with another shipping method.
    */
-  #price(cart: CartView, choices: QuoteChoices, code?: AppliedDiscount | DiscountRefusal) {
+  #price(
+    cart: CartView,
+    choices: QuoteChoices,
+    group: GroupId | undefined,
+    code?: AppliedDiscount | DiscountRefusal,
+  ) {
     const { shop, clusterTime } = this.#context
     const currency = shop.currency.resolve(cart.currency)
     const scope = createScope(shop, cart.items, currency)
     const found =
       code && ('reason' in code ? code : (scope.apply(code) ?? ({ reason: 'no-eligible-items' } as const)))
     const [discount, discountRefusal] = found && 'reason' in found ? [undefined, found] : [found, null]
-    const promotions = listPromotions(shop, scope, formatInstant(clusterTime.calendarMs()), currency)
+    const promotions = listPromotions(shop, scope, formatInstant(clusterTime.calendarMs()), currency, group)
     const basket = {
       lines: cart.items,
       promotions,
@@ -449,7 +484,10 @@ export class QuoteService {
       if (!isPayable(shop.pricing.quote(cart.items, chosen))) return best
       // No payment method accepts the best total, and the shopper can't remove a promotion. So use the next
       // quote that can be paid. The state machine accepts the total of any of these quotes.
-      const other = quotes.find(isPayable)
+      // A guest's first such quote may be lower than a member's.
+      const guest = findGuestBasket(basket)
+      const found = [quotes.find(isPayable), guest && listQuotes(shop, guest, chosen).find(isPayable)]
+      const other = minBy(compact(found), ({ quote }) => quote.total)
       return other === undefined ? best : { ...other, unpayableTotal: best.quote.total }
     }
     const result = findPayable(choices.shippingMethod)

@@ -204,7 +204,7 @@ export async function addedNotice(
   const item = findItem(cart, selector)
   const title = cartItemTitle(shop, item)
   const shortages = await listShortages(shop, cart)
-  const { quote, items } = shop.node.quotes.estimate(cart)
+  const { quote, items } = shop.node.quotes.estimate(cart, {}, await shop.node.quotes.findGroup(cart.user))
   const isSubtotal = isPricedByAddress(shop) || quote.discount > 0 || hasCode
   const totalKey = isSubtotal ? 'cart.subtotalNow' : 'cart.totalNow'
   const total = sumBy(toShownItems(shop.node, { ...cart, items }), ({ lineTotal }) => lineTotal)

@@ -224,7 +224,7 @@ export const adminOrderRoutes = [
       const user = pathId(context, 'user', parseUserId, 'user')
       const { carts } = shop.node
       const cart = query.local ? carts.localView(user) : await carts.view(user, 'inspect')
-      return serializeCart(shop, requireFound(cart, 'this node has no replica of the cart'))
+      return await serializeCart(shop, requireFound(cart, 'this node has no replica of the cart'))
     },
   }),
   administrator('orders:read').get('/api/admin/review', {

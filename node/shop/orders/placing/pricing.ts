@@ -24,7 +24,7 @@ import { checkCart, type Refusal } from './cart-checks.ts'
 import { getOffer, getRest } from './intent.ts'
 import { checkUnpaidShares } from './unpaid-limits.ts'
 
-type Priced = Pick<OrderRecord, 'total' | 'quote'> & {
+type Priced = Pick<OrderRecord, 'total' | 'quote' | 'group'> & {
   readonly discount?: Discount | undefined
   readonly giftCards?: CardShare[] | undefined
 }
@@ -70,7 +70,8 @@ export function price(tables: OrderRows, intent: OrderIntent, at: string, today:
   const entered = found && scope.apply(found)
   if (entered === null)
     return { reason: 'discount-invalid', discountRefusal: { reason: 'no-eligible-items' } }
-  const promotions = listPromotions(tables, scope, at, currency)
+  const group = tables.groups.findForUser(intent.user)?.group.id
+  const promotions = listPromotions(tables, scope, at, currency, group)
   const countStock = (variant: VariantId, store?: string): number =>
     tables.stock.get(variant, store)?.quantity ?? Infinity
   const basket = { lines, promotions, countStock, readToday: () => today }
@@ -89,7 +90,7 @@ export function price(tables: OrderRows, intent: OrderIntent, at: string, today:
   const best = isPlain ? null : findShownQuote(tables, basket, choices, shown)
   if (best === null || (!isRated && best.quote.discountCode === null && !best.quote.promotions))
     return (shown ?? subtotal) === subtotal
-      ? { total: subtotal }
+      ? { total: subtotal, ...(group && { group }) }
       : { reason: 'total-changed', newTotal: subtotal }
   const { quote, shippingProblem, blockage } = best
   const discount = quote.discountCode === null ? undefined : found
@@ -100,7 +101,7 @@ export function price(tables: OrderRows, intent: OrderIntent, at: string, today:
   }
   if (total > orderTotalMax) return { reason: 'too-large' }
   return (shown ?? total) === total
-    ? { total, quote, discount }
+    ? { total, quote, discount, ...(group && { group }) }
     : { reason: 'total-changed', newTotal: total }
 }
 

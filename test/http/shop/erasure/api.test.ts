@@ -18,6 +18,7 @@ test('the erasure API previews and erases a person’s data, defers it for an op
     withdrawals: 0,
     giftCards: 0,
     isSubscriber: false,
+    isMember: false,
     records: 0,
     invoices: 0,
     invoicesRetainedUntil: null,

@@ -37,7 +37,7 @@ function price(
 ): Quote {
   const rows = shops[Number(isNet)]!.voter.shop
   const stored = terms.map((one, id) => ({ ...rows.discounts.get('TEN')!, id, code: `P${id}`, ...one }))
-  const discounts = { listAutomatic: () => stored } as unknown as typeof rows.discounts
+  const discounts = { listOffered: () => stored } as unknown as typeof rows.discounts
   const promotions = listPromotions({ discounts }, createScope(rows, lines), '2027')
   const basket = { lines, promotions, countStock: () => Infinity, readToday: () => '2027-01-01' }
   const discount = code && { id: -1, code: 'CODE', value: code }

@@ -9,6 +9,8 @@ RUN npm run package -- --no-tarball --no-deb
 FROM node:26-slim
 COPY --from=build /src/dist/bundle /usr/lib/souk
 COPY docs /usr/share/souk/docs
+COPY CHANGELOG.md SECURITY.md /usr/share/souk/
+COPY bench/*.md /usr/share/souk/bench/
 COPY examples/extensions /usr/share/souk/examples/extensions
 RUN ln -s /usr/lib/souk/bin/souk /usr/bin/souk && install -d -o node -g node -m 700 /var/lib/souk /etc/souk
 USER node

@@ -1,5 +1,6 @@
 import { alertsFeature } from '#http/ops/alerts/feature.ts'
 import { clusterFeature } from '#http/ops/cluster/feature.ts'
+import { docsFeature } from '#http/ops/docs/feature.ts'
 import { extensionsFeature } from '#http/ops/extensions/feature.ts'
 import { accountsFeature } from '#http/shop/accounts/feature.ts'
 import { addressesFeature } from '#http/shop/addresses/feature.ts'
@@ -56,6 +57,7 @@ export const essentialFeatures = [
   auditFeature,
   dashboardFeature,
   clusterFeature,
+  docsFeature,
   alertsFeature,
   extensionsFeature,
 ]

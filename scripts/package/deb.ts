@@ -14,6 +14,7 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
+import { manualFiles } from '#util/pages.ts'
 import { root } from './bundle.ts'
 
 const run = (file: string, ...args: string[]): string => execFileSync(file, args, { encoding: 'utf8' })
@@ -94,8 +95,9 @@ export function writeDeb(out: string, { program, nodePrefix, version, compressio
   write('usr/share/doc/souk/copyright', `${read('LICENSE')}\n${read('deploy/debian/copyright')}`)
   // Install the guides in /usr/share/souk. Error messages refer to these pages, and minimal systems don't
   // install /usr/share/doc.
-  const guides = ['CHANGELOG.md', 'docs/**/*.md', 'examples/extensions/*.ts', 'deploy/*.*']
-  for (const path of globSync(guides, { cwd: root })) write(`usr/share/souk/${path}`, read(path))
+  const guides = [...manualFiles, 'examples/extensions/*.ts', 'deploy/*.*']
+  for (const path of globSync(guides, { cwd: root }))
+    cpSync(join(root, path), join(tree, 'usr/share/souk', path))
 
   const contents = createHash('sha256').update(formatChecksums(tree)).digest('hex')
   const values: Record<string, string> = {

@@ -6,6 +6,7 @@ import { execFileSync, spawnSync } from 'node:child_process'
 import { cpSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
+import { manualFiles } from '#util/pages.ts'
 import { nativePackages, root, writeBundle } from './bundle.ts'
 import { writeDeb } from './deb.ts'
 import { copyNativePackages, formatLicenses, readManifest } from './dependencies.ts'
@@ -60,10 +61,12 @@ console.log(program)
 if (flags.tarball) {
   // Add the guides and the example extensions only to the npm tarball. The Debian package and the container
   // image have them in /usr/share/souk.
-  for (const path of globSync(['docs/**/*.md', 'examples/extensions/*'], { cwd: root }))
+  const guides = [...manualFiles, 'examples/extensions/*']
+  for (const path of globSync(guides, { cwd: root }))
     cpSync(join(root, path), join(program, path), { recursive: true })
   execFileSync('npm', ['pack', '--loglevel=error', '--pack-destination', out], { cwd: program })
-  for (const name of ['docs', 'examples']) rmSync(join(program, name), { recursive: true })
+  for (const name of new Set(guides.map((glob) => glob.split('/')[0]!)))
+    rmSync(join(program, name), { recursive: true })
   console.log(join(out, `souk-${version}.tgz`))
 }
 if (flags.deb) {

@@ -103,6 +103,9 @@ const adminPaths = [
   '/admin/keys/mailer',
   '/cluster',
   '/docs',
+  '/docs?operation=postApiAdminDiscounts',
+  '/cluster/manual/merchant/tax.md',
+  '/cluster/manual?q=refund',
   '/problems',
   '/problems/conflict',
 ]

@@ -109,6 +109,8 @@ export async function expectWorkingShop(directory: string, souk: string): Promis
   const assets = page.match(/(?<=")\/(assets|drawings)\/[^" ]+/g) ?? []
   expect(assets.join()).toMatch(/\.css.*\/drawings\//)
   for (const path of [...assets, '/docs', '/metrics', '/api/admin/orders?q=ada']) await request(path)
+  for (const path of ['merchant/open.md', 'merchant/product.png', 'project/CHANGELOG.md'])
+    await request(`/cluster/manual/${path}`)
   expect(page).toContain('<a href="/blog">Blog</a>')
   expect(await request('/blog/feed.xml')).toContain('<feed ')
   // The tax rates are checked against the address rules of their countries.

@@ -146,8 +146,10 @@ export function restrictPage(page: Page): Page {
     } catch (error) {
       const mayLogIn = shop.audience === 'everybody' && wantsPage(context)
       if (!mayLogIn || !hasErrorCode(error, 'unauthorized')) throw error
-      if (shop.hosts.findSide(context) === 'storefront') return seeOther(shop, shop.adminUrl + page.path)
-      return seeOther(shop, `/admin/login${toQueryString({ next: page.path })}`)
+      const { pathname, search } = new URL(context.req.url)
+      const next = pathname + search
+      if (shop.hosts.findSide(context) === 'storefront') return seeOther(shop, shop.adminUrl + next)
+      return seeOther(shop, `/admin/login${toQueryString({ next })}`)
     }
     return await page.respond(shop, context)
   }

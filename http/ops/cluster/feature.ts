@@ -8,9 +8,7 @@ import { systemRoutes } from './api/system.ts'
 import { consoleScript } from './console/console.ts'
 import { clusterPages } from './console/pages.ts'
 
-/**
- * The feature for operators: the cluster console, membership, backups, probes, metrics and the API reference.
- */
+/** The feature for operators: the cluster console, membership, backups, probes and metrics. */
 export const clusterFeature = defineFeature({
   routes: [tagged('cluster', clusterRoutes), tagged('system', systemRoutes), clusterPages, memberPages],
   menu: [
@@ -21,20 +19,6 @@ export const clusterFeature = defineFeature({
       label: msg('Cluster'),
       otherPaths: ['/admin/cluster'],
     },
-    {
-      section: 'system',
-      position: 60,
-      href: '/docs',
-      label: msg('API reference'),
-      otherPaths: ['/problems'],
-    },
   ],
-  assets: [
-    consoleScript,
-    appendTo(
-      'admin.css',
-      import.meta.resolve('./console/cluster.css'),
-      import.meta.resolve('./console/docs.css'),
-    ),
-  ],
+  assets: [consoleScript, appendTo('admin.css', import.meta.resolve('./console/cluster.css'))],
 })

@@ -42,7 +42,8 @@ export const credentialCost = { budget: 'system', ms: 1, counts: 'passwords' } a
 
 /** Returns `next` if it is a page for staff, and otherwise `/admin`, to prevent an open redirect. */
 function safeRedirectPath(next: string | undefined): string {
-  return next !== undefined && /^\/(cluster|docs|admin(\/\w[\w.-]*)*)$/.test(next) ? next : '/admin'
+  const pattern = /^\/(admin(\/\w[\w.-]*)*|(cluster|docs)(\/\w[\w.-]*)*(\?[\w=&%+.-]*)?)$/
+  return next !== undefined && pattern.test(next) ? next : '/admin'
 }
 
 /** Returns the session of a request to an admin page. */

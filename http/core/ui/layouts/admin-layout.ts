@@ -5,6 +5,7 @@ import { coreAssets } from '#http/core/ui/assets/sources.ts'
 import { smallText, textLink, postForm, hidden } from '#http/core/ui/components.ts'
 import { adminLanguages, getAdminLanguage, t, tHtml } from '#http/core/ui/i18n/admin.ts'
 import { figtreeFiles } from '#http/core/ui/theme/fonts.ts'
+import { helpHtml } from './admin-help.ts'
 import { listMenuItems, menuHtml } from './admin-menu.ts'
 import type { Layout, Html } from './layout.ts'
 import { belongsTo } from './parts.ts'
@@ -33,9 +34,9 @@ function nameHtml({ kind, name }: Staff): Html {
     : html`<div class="inline staff-name">${content}</div>`
 }
 
-function menuFoot(shop: AppContext, staff: Staff | null, next: string): Html {
+function menuFoot(shop: AppContext, staff: Staff | null, path: string, next: string): Html {
   return html`<div class="menu-foot">
-    ${staff && nameHtml(staff)}
+    ${helpHtml(path)} ${staff && nameHtml(staff)}
     <div class="row">
       ${textLink(shop.hosts.homeHref, t('View shop'))}
       <form method="post" action="/admin/logout"><button class="link">${t('Log out')}</button></form>
@@ -110,7 +111,7 @@ export function adminLayout(
     </button>
     ${isReader && smallText(t('You have read-only access to this page.'))} ${unsavedParts()}
     <nav id="admin-menu" aria-label="${t('Admin')}" popover>
-      ${menuHtml(shop, staff, path)} ${menuFoot(shop, staff, next)}
+      ${menuHtml(shop, staff, path)} ${menuFoot(shop, staff, path, next)}
     </nav>
   </header>`
   const server = html`<strong id="node">${node.self.node}</strong>`

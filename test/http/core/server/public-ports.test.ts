@@ -98,6 +98,17 @@ describe('access at --https', needs(program('openssl')), () => {
     for (const path of ['/admin/login', '/metrics']) expect((await send(path, asAdmin)).status).toBe(404)
   })
 
+  test.each(['/cluster/manual/merchant/stock.md', '/docs?operation=getApiCart'])(
+    'a browser that opens %s on the --https port returns there after its login',
+    async (path) => {
+      const { send } = await start()
+      const next = new URLSearchParams({ next: path }).toString()
+      expect((await send(path, { accept: 'text/html' })).headers.location).toBe(`/admin/login?${next}`)
+      const { headers } = await send('/admin/login', { ...form, origin }, `token=${adminToken}&${next}`)
+      expect(headers.location).toBe(path)
+    },
+  )
+
   test('a browser that logs in on the --https port can open the cluster console, but its cookie can’t open the admin API', async () => {
     const { send, statuses } = await start()
     expect((await send('/cluster', { accept: 'text/html' })).headers.location).toBe(

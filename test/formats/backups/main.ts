@@ -15,12 +15,14 @@ import { recordHost } from './record-host.ts'
 
 /** Records the Souk in the directory `tree`. The names of its files begin with the path `stem`. */
 async function record(tree: string, stem: string): Promise<void> {
-  if (!existsSync(`${stem}.backup`)) {
+  const run = (script: string): void => {
     // In the release's own tree, the imports lead to its code.
     const copy = join(tree, 'test/formats/backups')
     if (tree !== root) cpSync(import.meta.dirname, copy, { recursive: true })
-    execFileSync(process.execPath, [join(copy, 'record.ts'), stem], { stdio: 'inherit' })
+    execFileSync(process.execPath, [join(copy, script), stem], { stdio: 'inherit' })
   }
+  if (!existsSync(`${stem}.backup`)) run('record.ts')
+  if (!existsSync(`${stem}.openapi.json.zst`)) run('record-api.ts')
   if (!existsSync(`${stem}.host.tar.zst`)) await recordHost(tree, stem)
 }
 

@@ -1,0 +1,105 @@
+/** Compares the API's document with that of the last release. */
+
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { zstdDecompressSync } from 'node:zlib'
+import { describe, expect, test } from 'vitest'
+import type { ApiDocument, Schema } from '#http/ops/docs/reference/document.ts'
+import { fetchFrom, startShop } from '#test/fixtures/shop.ts'
+import { root } from '#test/repository/sources.ts'
+import { findBreaks } from './api-breaks.ts'
+import { compatibleRelease } from './releases.ts'
+
+/**
+ * The intended breaks since the last release, each with words from its item in CHANGELOG.md. Empty this list
+ * after a release.
+ */
+const listedBreaks: Readonly<Record<string, string>> = {}
+
+/** Rules that the last release has enforced too, although its document lacks them. Empty this list likewise. */
+const corrections = [
+  ...['startsAt', 'endsAt'].map((field) => `BulkChange.change.${field}`),
+  ...['sales', 'sales/export'].flatMap((path) =>
+    ['from', 'to'].map((name) => `GET /api/admin/reports/${path}.query.${name}`),
+  ),
+  ...['ProductBody', 'ProductPatch'].flatMap((name) =>
+    ['saleEndsAt', 'scheduledSale.startsAt', 'scheduledSale.endsAt'].map(
+      (field) => `${name}.variants[].${field}`,
+    ),
+  ),
+].map((place) => `${place} has another format`)
+
+test('the API’s document has no break since the last release, except those that are listed', async () => {
+  const recorded = readFileSync(
+    join(import.meta.dirname, `backups/${compatibleRelease.version}.openapi.json.zst`),
+  )
+  const before = JSON.parse(zstdDecompressSync(recorded).toString()) as ApiDocument
+  const { json } = await fetchFrom((await startShop()).app, '/openapi.json')
+  expect(findBreaks(before, json as unknown as ApiDocument)).toEqual(
+    [...Object.keys(listedBreaks), ...corrections].sort(),
+  )
+})
+
+test('the changelog marks each listed break as breaking', () => {
+  const changelog = readFileSync(join(root, 'CHANGELOG.md'), 'utf8')
+  const unreleased = changelog.slice(0, changelog.indexOf(`\n## ${compatibleRelease.version} `))
+  const items = (unreleased.match(/^- \*\*Breaking: .*(\n  .*)*/gm) ?? []).map((item) =>
+    item.replace(/\s+/g, ' '),
+  )
+  expect(Object.values(listedBreaks).filter((words) => !items.some((item) => item.includes(words)))).toEqual(
+    [],
+  )
+})
+
+describe('the comparison', () => {
+  /** Returns a document with one operation, whose request and response have the same `field`. */
+  function toDocument(field: Schema | null, required: string[] = [], changes: object = {}): ApiDocument {
+    const schema = { type: 'object', properties: field === null ? {} : { field }, required }
+    const content = { 'application/json': { schema } }
+    const responses = { 200: { description: '', content } }
+    const put = { operationId: '', summary: '', tags: [], security: [], parameters: [], responses }
+    const paths = { '/x': { put: { ...put, requestBody: { content }, ...changes } } }
+    return { info: { description: '', version: '' }, paths, components: { schemas: {} } }
+  }
+  const text = { type: 'string' }
+  const [request, response] = ['PUT /x body', 'PUT /x 200']
+
+  test.each<[Schema | null, Schema | null, string[]]>([
+    [null, text, []],
+    [{ ...text, enum: ['a'], maxLength: 1 }, { ...text, enum: ['a', 'b'], maxLength: 2 }, []],
+    [text, null, [`${response}.field is gone`, `${request}.field is gone`]],
+    [text, { ...text, maxLength: 9 }, [`${request}.field has a lower maxLength`]],
+    [text, { anyOf: [text, { type: 'null' }] }, [`${response}.field can now be null`]],
+    [
+      { items: { type: 'number' } },
+      { items: { type: 'integer' } },
+      [`${request}.field[] can no longer be number`],
+    ],
+    [{ ...text, default: 'a' }, { ...text, default: 'b' }, [`${request}.field has another default`]],
+    [
+      { oneOf: [{ enum: ['a'] }, { enum: ['b'] }] },
+      { oneOf: [{ enum: ['c'] }, { enum: ['a'] }] },
+      [`${response}.field is never b`, `${request}.field can no longer be b`],
+    ],
+  ])('of the field %j with %j finds %j', (before, after, breaks) => {
+    expect(findBreaks(toDocument(before), toDocument(after))).toEqual(breaks)
+  })
+
+  test('finds a field that a request must now have, or that a response may now lack', () => {
+    const [optional, required] = [toDocument(text), toDocument(text, ['field'])]
+    expect(findBreaks(optional, required)).toEqual([`${request} requires field`])
+    expect(findBreaks(required, optional)).toEqual([`${response} may lack field`])
+  })
+
+  test.each([
+    [{ responses: {} }, 'PUT /x never responds with 200'],
+    [{ security: [{ session: [] }] }, 'PUT /x refuses anybody'],
+    [{ parameters: [{ name: 'q', in: 'query', required: true }] }, 'PUT /x requires query.q'],
+  ])('finds the change %j of an operation', (changes, found) => {
+    expect(findBreaks(toDocument(text), toDocument(text, [], changes))).toEqual([found])
+  })
+
+  test('finds an operation that is gone', () => {
+    expect(findBreaks(toDocument(text), { ...toDocument(text), paths: {} })).toEqual(['PUT /x is gone'])
+  })
+})

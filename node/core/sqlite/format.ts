@@ -36,7 +36,7 @@ export function describeOldRelease(): string {
   return (
     'it is from 1.0.0-rc.2 or earlier, which this release does not support; nothing was changed. ' +
     'Upgrade or restore the shop with 1.0.0-rc.3 (commit a9019989) first, and take a new backup there. ' +
-    seePage('upgrade')
+    seePage('old-upgrades')
   )
 }
 

@@ -1,6 +1,6 @@
 // @module-tag slow
 
-/** The steps for the oldest data in docs/operating/upgrade.md, with the releases that they name. */
+/** The steps for the oldest data in docs/operating/old-upgrades.md, with the releases that they name. */
 
 import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'

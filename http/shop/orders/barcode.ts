@@ -8,8 +8,9 @@ import type { Html } from '#http/core/ui/layouts/layout.ts'
 const quietModules = 10
 
 /**
- * Renders an order's number as a Code 128 barcode, in an inline SVG that needs no styles. A module, which is
- * the narrowest bar, is 2 px or 0.53 mm wide, so that a printer with 203 dpi still resolves it.
+ * Renders an order's number as a Code 128 barcode, in an inline SVG that needs no styles. The number is printed
+ * under the bars, for staff to type if a scan fails. A module, which is the narrowest bar, is 2 px or 0.53 mm
+ * wide, so that a printer with 203 dpi still resolves it.
  */
 export function orderBarcode(number: string): Html {
   // Given a plain object instead of an element, the library stores a 1 for each dark module in that object.
@@ -25,9 +26,12 @@ export function orderBarcode(number: string): Html {
     role="img"
     aria-label="${number}"
     width="${2 * width}"
-    viewBox="0 0 ${width} 24"
+    viewBox="0 0 ${width} 34"
   >
-    <path d="M0 0h${width}v24H0z" fill="#fff" />
+    <path d="M0 0h${width}v34H0z" fill="#fff" />
     <path d="${bars}" fill="#000" />
+    <text x="${width / 2}" y="32" text-anchor="middle" font-family="monospace" font-size="7" fill="#000">
+      ${number}
+    </text>
   </svg>`
 }

@@ -80,10 +80,13 @@ function slipHtml(shop: AppContext, slip: Slip): Html {
   const collect = getAmountToCollect(order, slip.shipment?.number)
   const due = i18n.t('sheet.collect', { amount: i18n.money(collect, order.currency) })
   return html`<article class="sheet" lang="${i18n.languages.document}">
-    <p class="from spread">${branding.brand.name} ${orderBarcode(formatOrderNumber(order))}</p>
     <header class="spread">
-      <h1>${i18n.t('sheet.slip')} ${smallText(formatOrderNumber(order))}</h1>
-      ${paragraph(i18n.day(createdAt))}
+      <div>
+        ${paragraph(branding.brand.name, 'from')}
+        <h1>${i18n.t('sheet.slip')} ${smallText(formatOrderNumber(order))}</h1>
+        ${paragraph(i18n.day(createdAt))}
+      </div>
+      ${orderBarcode(formatOrderNumber(order))}
     </header>
     <address>${addressHtml(shop, order)}</address>
     ${packingTable(shop, slip)} ${note !== undefined && paragraph(i18n.t('sheet.note', { note }))}

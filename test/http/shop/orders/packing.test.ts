@@ -118,8 +118,9 @@ test.for([
 test('the packing slip has the order’s number as a Code 128 barcode, between two blank margins', async () => {
   const { id, number, clerk } = await start()
   const { text } = await clerk.get(`/admin/orders/${id}/slip`)
+  expect(/<text[^>]*>([^<]*)</.exec(text)![1]!.trim()).toBe(number)
   const modules = Array.from(
-    { length: Number(/viewBox="0 0 (\d+) 24"/.exec(/<svg\s+class="barcode"[^>]*/.exec(text)![0])![1]) },
+    { length: Number(/viewBox="0 0 (\d+) 34"/.exec(/<svg\s+class="barcode"[^>]*/.exec(text)![0])![1]) },
     () => 0,
   )
   for (const [, left, width] of text.matchAll(/M(\d+) 0h(\d)v24h/g))

@@ -15,7 +15,6 @@ import {
 } from '#http/core/ui/admin-lists.ts'
 import {
   badge,
-  finePrint,
   hidden,
   nextPageLink,
   paragraph,
@@ -32,7 +31,7 @@ import {
 } from '#http/core/ui/components.ts'
 import { formatEmail, toMailtoUrl } from '#http/core/ui/email.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
-import { editPages } from '#http/core/ui/forms/editor.ts'
+import { Editor } from '#http/core/ui/forms/editor.ts'
 import { section, type Content } from '#http/core/ui/forms/fields.ts'
 import { buttonForm } from '#http/core/ui/forms/form-page.ts'
 import { linkTo, msg, t, tHtml, tLink } from '#http/core/ui/i18n/admin.ts'
@@ -44,9 +43,9 @@ import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { hasShipment } from '#node/shop/orders/shipments/shipments.ts'
 import { ignoreExpected } from '#util/errors.ts'
 import { changeWithdrawal, exportWithdrawals } from './actions.ts'
-import { findOutcome } from './node/returns.ts'
 import { openCountMax, withdrawalIdSchema, type Withdrawal } from './node/withdrawal.ts'
 import { returnCard } from './return-admin.ts'
+import { returnsPath } from './return-status.ts'
 import { listOfOrder } from './returns.ts'
 import { pathWithdrawal, withdrawalPatchBody, withdrawalsQuery } from './schemas.ts'
 import { withdrawalsOf } from './service.ts'
@@ -58,26 +57,14 @@ const listQuery = withdrawalsQuery.pick({ status: true, cursor: true })
 const shownPerOrder = 5
 const exactTime = { dateStyle: 'long', timeStyle: 'long' } as const
 
-const outcomeLabels = {
-  settled: msg('Completed'),
-  declined: msg('return|Declined'),
-  closed: msg('Closed without refund'),
-  cancelled: msg('Canceled by the customer'),
-}
-
-function badges(withdrawal: Withdrawal): Html {
-  const { resolvedAt, order, isLate, return: request } = withdrawal
-  const outcome = findOutcome(withdrawal)
-  const resolved = outcome === null ? t('Resolved') : t(outcomeLabels[outcome])
-  const status = resolvedAt === null ? badge(t('withdrawal|Open'), 'placed') : badge(resolved)
-  return html`${status} ${request && badge(t('noun|Return'))}
-  ${resolvedAt === null && request?.arrivedAt && badge(t('Parcel arrived'), 'paid')}
+function badges({ resolvedAt, order, isLate }: Withdrawal): Html {
+  return html`${resolvedAt === null ? badge(t('withdrawal|Open'), 'placed') : badge(t('Resolved'))}
   ${order === null && badge(t('Unmatched'), 'pending')} ${isLate && badge(t('Possibly late'), 'pending')}`
 }
 
 /** Renders the dashboard's line about open withdrawals, if there are any. */
 export async function openWithdrawalItems({ shop }: AdminVisit): Promise<Html[]> {
-  const count = (await withdrawalsOf(shop).countOpen().catch(ignoreExpected)) ?? 0
+  const count = (await withdrawalsOf(shop).countOpen('statement').catch(ignoreExpected)) ?? 0
   if (count === 0) return []
   const values = { count, a: linkTo(path) }
   const text =
@@ -131,20 +118,21 @@ function row(shop: AppContext, withdrawal: Withdrawal): Cells {
 
 async function listView({ shop, context }: AdminVisit): Promise<View> {
   const { status = 'open', cursor } = checkQuery(nonEmptyQuery(context), listQuery)
-  const { items, next } = await withdrawalsOf(shop).list({ status, cursor, limit: pageLength })
+  const { items, next } = await withdrawalsOf(shop).list({
+    status,
+    kind: 'statement',
+    cursor,
+    limit: pageLength,
+  })
   const links = [
     { href: path, text: t('withdrawal|Open'), isCurrent: status === 'open' },
     { href: `${path}?status=resolved`, text: t('Resolved'), isCurrent: status === 'resolved' },
   ]
   const rows = items.map((item) => row(shop, item))
   const heads = [selectAllCheckbox(), t('Customer'), t('Order'), t('Status')]
-  const closingEffect = t(
-    'Marking a return as resolved closes it without a refund, and tells its customer so.',
-  )
   const list = html`<form method="post" class="selectable" action="${path}">
     ${hidden({ status: status === 'open' ? 'resolved' : 'open' })}
     ${table('list withdrawals breakable', heads, rows)}
-    ${status === 'open' && items.some((item) => item.return) && finePrint(closingEffect)}
     ${toolbar(secondaryButton(status === 'open' ? t('Mark selected as resolved') : t('Reopen selected')))}
   </form>`
   const legal = { a: linkTo('/admin/legal') }
@@ -221,36 +209,28 @@ function orderCard({ order, statement, isLate }: Withdrawal, form: Html): Html {
   return section(t('Order'), card)
 }
 
-function statusCard(shop: AppContext, withdrawal: Withdrawal): Html {
-  const { id, resolvedAt, return: request } = withdrawal
+function statusCard(shop: AppContext, { id, resolvedAt }: Withdrawal): Html {
   const button = (status: string, label: string, style = '') =>
     buttonForm(`${path}/${id}`, label, style, hidden({ status }))
-  const advice = request
-    ? t('This is resolved once you have refunded or exchanged its items.')
-    : t('Its order is on hold while this is open. Cancel or refund the order, then mark this as resolved.')
   const text =
-    resolvedAt === null ? advice : tHtml('Resolved {time}.', { time: relativeTime(shop, resolvedAt) })
+    resolvedAt === null
+      ? t('Its order is on hold while this is open. Cancel or refund the order, then mark this as resolved.')
+      : tHtml('Resolved {time}.', { time: relativeTime(shop, resolvedAt) })
   const action =
     resolvedAt === null ? button('resolved', t('Mark as resolved')) : button('open', t('Reopen'), 'secondary')
-  // An open return is closed in its own card, and a settled one is reopened by voiding its credit.
-  const hasAction = !request || (resolvedAt !== null && findOutcome(withdrawal) !== 'settled')
-  const card = html`${paragraph(text)} ${hasAction && action}`
-  return section(t('Status'), card)
+  return section(t('Status'), [paragraph(text), action])
 }
 
 /**
  * The page of one withdrawal, with the form that assigns its order. The button that resolves or reopens the
  * withdrawal posts to the same route, but without the field `orderNumber`.
  */
-const withdrawalPages = editPages({
-  route: { path: `${path}/:id`, donePath: `${path}/:id`, read: 'customers:read', write: 'orders:write' },
+const editor = new Editor({
+  route: { path: `${path}/:id`, donePath: `${path}/:id` },
   noun: msg('withdrawal'),
-  load: async (visit) => {
-    const { shop, context } = visit
+  load: async ({ shop, context }) => {
     const withdrawal = await withdrawalsOf(shop).get(pathWithdrawal(context))
-    const found = withdrawal.return && (await shop.node.orders.get(withdrawal.order!.id))
-    const card = found ? returnCard(visit, found.order, withdrawal) : ''
-    return { withdrawal, card, value: { orderNumber: withdrawal.order?.number ?? null } }
+    return { withdrawal, value: { orderNumber: withdrawal.order?.number ?? null } }
   },
   inputs: (input) => ({
     orderNumber: input.text(t('Order number'), { lengthMax: 40, marker: '' }).optional(),
@@ -259,7 +239,7 @@ const withdrawalPages = editPages({
     const patch = { status: typed['status'], ...('orderNumber' in typed && values) }
     return changeWithdrawal(shop, stored.withdrawal.id, check(withdrawalPatchBody, patch, 'form'))
   },
-  layout: ({ orderNumber }, { shop, stored: { withdrawal, card } }) => ({
+  layout: ({ orderNumber }, { shop, stored: { withdrawal } }) => ({
     fields: html`${orderNumber}
     ${secondaryButton(withdrawal.order ? t('withdrawal|Change order') : t('Assign order'))}`,
     buttons: '',
@@ -267,13 +247,17 @@ const withdrawalPages = editPages({
       html`${breadcrumb(path, t('Withdrawals'))} ${pageHead(html`${t('Withdrawal')} ${badges(withdrawal)}`)}
         ${message}
         <div class="columns">
-          <div>${card} ${statementCard(shop, withdrawal)}</div>
-          <div>
-            ${orderCard(withdrawal, withdrawal.return ? html`` : form)} ${statusCard(shop, withdrawal)}
-          </div>
+          <div>${statementCard(shop, withdrawal)}</div>
+          <div>${orderCard(withdrawal, form)} ${statusCard(shop, withdrawal)}</div>
         </div>`,
   }),
 })
+
+/** Shows a withdrawal. A return has a page of its own, but the merchant's older e-mails link here. */
+async function showWithdrawal(visit: AdminVisit): Promise<View | Response> {
+  const { id, return: request } = await withdrawalsOf(visit.shop).get(pathWithdrawal(visit.context))
+  return request ? seeOther(visit.shop, `${returnsPath}/${id}`) : await editor.show(visit)
+}
 
 async function changeSelected({ shop, context }: AdminVisit): Promise<Response> {
   const typed = await readForm(context)
@@ -288,5 +272,6 @@ export const adminWithdrawalPages = [
   adminPage('customers:read').get(path, listView),
   adminPage('orders:write').post(path, changeSelected),
   adminPage('customers:read').get(`${path}/export`, exportWithdrawals),
-  ...withdrawalPages,
+  adminPage('customers:read').get(`${path}/:id`, showWithdrawal),
+  adminPage('orders:write').post(`${path}/:id`, editor.save),
 ]

@@ -1,3 +1,4 @@
+import { staffOrdersFeature } from '#features/staff-orders/feature.ts'
 import { defineFeature } from '#http/core/feature.ts'
 import { merchantTexts } from '#http/core/languages.ts'
 import { tagged } from '#http/core/routes/endpoint.ts'
@@ -14,7 +15,7 @@ import { dashboardProblems } from '#http/shop/dashboard/slots.ts'
 import { ordersFeature } from '#http/shop/orders/feature.ts'
 import {
   shopperOrderBlocks,
-  shopperOrderNotices,
+  shopperOrderTasks,
   orderNotices,
   scannedReturns,
 } from '#http/shop/orders/slots.ts'
@@ -22,45 +23,67 @@ import { adminWithdrawalRoutes } from './admin-api.ts'
 import { adminWithdrawalPages, withdrawalNotices, openWithdrawalItems, scannedReturnCards } from './admin.ts'
 import { withdrawalMails } from './mail.ts'
 import { returnsModule } from './node/module.ts'
-import { adminReturnPages, returnClaims, returnPrefill } from './return-admin.ts'
+import { adminReturnPages, returnClaims, settingsPath } from './return-admin.ts'
+import { openReturnItems, returnListPages } from './return-list.ts'
 import { openReturnRemarks, returnPages } from './return-pages.ts'
+import { returnPrefill } from './return-prefill.ts'
+import { returnsPath } from './return-status.ts'
 import { returnsSetting, withdrawalEvents } from './schemas.ts'
 import { withdrawalRoutes } from './store-api.ts'
 import {
   withdrawalPages,
   withdrawalButton,
-  orderWithdrawalsHtml,
+  readOrderTasks,
   orderWithdrawalLink,
   listWithdrawalLinks,
 } from './storefront.ts'
 
 /** The withdrawal function of EU consumer law, and returns. */
 export const returnsFeature = defineFeature({
-  needs: [accountsFeature, addressesFeature, catalogFeature, contentFeature, dashboardFeature, ordersFeature],
+  needs: [
+    accountsFeature,
+    addressesFeature,
+    catalogFeature,
+    contentFeature,
+    dashboardFeature,
+    ordersFeature,
+    staffOrdersFeature,
+  ],
   routes: [
     tagged('orders', withdrawalRoutes),
     adminWithdrawalRoutes,
     withdrawalPages,
     adminWithdrawalPages,
     returnPages,
+    returnListPages,
     adminReturnPages,
   ],
   menu: [
     {
       section: 'orders',
+      position: 19,
+      href: returnsPath,
+      label: msg('Returns'),
+      count: (node) => node.servicesOf(returnsModule).withdrawals.countOpen('return'),
+    },
+    {
+      section: 'orders',
       position: 20,
       href: '/admin/withdrawals',
       label: msg('Withdrawals'),
-      count: (node) => node.servicesOf(returnsModule).withdrawals.countOpen(),
+      count: (node) => node.servicesOf(returnsModule).withdrawals.countOpen('statement'),
     },
-    { section: 'settings', href: '/admin/returns', label: msg('Returns') },
+    { section: 'settings', href: settingsPath, label: msg('Returns') },
   ],
-  assets: [appendTo('shop.css', import.meta.resolve('./storefront.css'))],
+  assets: [
+    appendTo('shop.css', import.meta.resolve('./storefront.css')),
+    appendTo('admin.css', import.meta.resolve('./admin.css')),
+  ],
   events: withdrawalEvents,
   mails: withdrawalMails,
   fills: [
     storefrontNavigation.fill({ read: withdrawalButton }),
-    shopperOrderNotices.fill({ render: orderWithdrawalsHtml }),
+    shopperOrderTasks.fill({ read: readOrderTasks }),
     shopperOrderBlocks.fill({ render: orderWithdrawalLink }),
     openReturnRemarks,
     mailFooterLinks.fill({ list: listWithdrawalLinks }),
@@ -74,6 +97,7 @@ export const returnsFeature = defineFeature({
         return source ? [{ source, place: 'shipping/returns/address', context: 'shipping' }] : []
       },
     }),
+    dashboardProblems.fill({ position: 19, permission: 'orders:read', render: openReturnItems }),
     dashboardProblems.fill({ position: 20, permission: 'orders:read', render: openWithdrawalItems }),
   ],
 })

@@ -74,7 +74,10 @@ function describeWithdrawal(shop: AppContext, withdrawal: Withdrawal, statement:
     order === null
       ? i18n.t('withdraw.receiptTitle')
       : i18n.t('mail.merchant.withdrawalTitle', { number: order.number })
-  const adminButton = button(i18n.t('mail.merchant.open'), `${adminUrl}/admin/withdrawals/${id}`)
+  const adminButton = button(
+    i18n.t('mail.merchant.open'),
+    `${adminUrl}/admin/${withdrawal.return ? 'returns' : 'withdrawals'}/${id}`,
+  )
   if (withdrawal.return) {
     const subject = i18n.t('withdraw.slipTitle', { number: order!.number })
     return { subject, title: subject, intro: statement.items ?? '', blocks: [adminButton] }

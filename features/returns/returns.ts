@@ -7,6 +7,7 @@ import { inLanguage } from '#http/core/languages.ts'
 import type { MessageKey } from '#http/core/ui/i18n/messages.ts'
 import { translateItemTitle } from '#http/shop/catalog/titles.ts'
 import { translateOrder } from '#http/shop/orders/language.ts'
+import { loadOrders } from '#http/shop/orders/shipping/ready.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { getStore } from '#node/shop/quotes/shipping.ts'
 import { canSell } from '#node/shop/stock/stock.ts'
@@ -14,7 +15,13 @@ import { invalidField } from '#util/field-errors.ts'
 import type { VariantId } from '#util/ids.ts'
 import { truncate } from '#util/unicode.ts'
 import { countOffered } from './node/returns.ts'
-import { linkedMax, statementLengthsMax, type RequestedItem, type Withdrawal } from './node/withdrawal.ts'
+import {
+  linkedMax,
+  statementLengthsMax,
+  type RequestedItem,
+  type Withdrawal,
+  type WithdrawalQuery,
+} from './node/withdrawal.ts'
 import { returnsSetting, type returnBody } from './schemas.ts'
 import { withdrawalsOf } from './service.ts'
 
@@ -28,7 +35,25 @@ export function getReturnAddress({ node, i18n }: AppContext): string {
 
 /** Returns all withdrawals of an order, newest first. */
 export async function listOfOrder(shop: AppContext, { id }: OrderRecord, stale = false) {
-  return (await withdrawalsOf(shop).list({ order: id, limit: linkedMax }, { stale })).items
+  const all: Withdrawal[] = []
+  let cursor: string | undefined
+  do {
+    const { items, next } = await withdrawalsOf(shop).list({ order: id, limit: linkedMax, cursor }, { stale })
+    all.push(...items)
+    cursor = next ?? undefined
+  } while (cursor !== undefined)
+  return all
+}
+
+/** A return with its order, which alone knows what has become of the settled units. */
+export type ListedReturn = { readonly one: Withdrawal; readonly order: OrderRecord }
+
+/** Returns a page of returns, newest first, each with its order. */
+export async function listReturns(shop: AppContext, query: Omit<WithdrawalQuery, 'kind'>) {
+  const { items, next } = await withdrawalsOf(shop).list({ ...query, kind: 'return' })
+  const ids = items.map(({ order }) => order!.id)
+  const orders = new Map((await loadOrders(shop, ids)).map((order) => [order.id, order]))
+  return { items: items.map((one): ListedReturn => ({ one, order: orders.get(one.order!.id)! })), next }
 }
 
 /**
@@ -78,6 +103,11 @@ export async function listOffered(shop: AppContext, order: OrderRecord, withdraw
   const lines = listReturnable(shop, order, withdrawals)
   const sizes = await listSizesInStock(shop, order, lines)
   return lines.map((one, at) => ({ ...one, exchangeFor: sizes[at]! }))
+}
+
+/** Returns today's photo of an item's variant, if it has one. */
+export function findItemImage({ node }: AppContext, order: OrderRecord, { line }: RequestedItem) {
+  return node.catalog.variant(order.lines[line]!.variant)?.image
 }
 
 /** Returns the text of a choice: a refund, or an exchange for `variant`. */

@@ -18,6 +18,7 @@ import {
   statementLengthsMax,
   type Withdrawal,
   withdrawalIdSchema,
+  withdrawalKindSchema,
   withdrawalsPerPageMax,
   withdrawalEventTypes,
 } from './node/withdrawal.ts'
@@ -179,6 +180,9 @@ const idPattern = /^o[0-9a-f]{32}$/
 /** The query of a list of withdrawals. */
 export const withdrawalsQuery = z.object({
   status: statusSchema.optional(),
+  kind: withdrawalKindSchema
+    .optional()
+    .describe('Only returns, or only the statements of the withdrawal form'),
   order: z.string().regex(idPattern, 'not an order id').optional().describe('The id of an order'),
   limit: createLimitSchema(withdrawalsPerPageMax, listLimitDefault),
   cursor: z.string().regex(idPattern, 'not a cursor').optional(),

@@ -36,13 +36,13 @@ import { listSellerAddress } from '#http/shop/addresses/seller.ts'
 import { isUnderEuLaw } from '#http/shop/content/eu-law.ts'
 import type { MailLink } from '#http/shop/content/slots.ts'
 import { contentPageHref, legalPageLink } from '#http/shop/content/storefront.ts'
-import type { ShopperOrder } from '#http/shop/orders/slots.ts'
+import type { ShopperOrder, ShopperTasks } from '#http/shop/orders/slots.ts'
 import { findOrderNumber } from '#http/shop/orders/typed-number.ts'
 import { mailSetting } from '#node/shop/mail/mail.ts'
 import { isSoukError } from '#util/errors.ts'
 import { submitWithdrawal, type Receipt } from './actions.ts'
 import { statementLengthsMax, type Statement } from './node/withdrawal.ts'
-import { orderReturnsHtml } from './return-pages.ts'
+import { listReturnTasks } from './return-pages.ts'
 import { listOfOrder } from './returns.ts'
 import { statementBody } from './schemas.ts'
 
@@ -201,16 +201,18 @@ async function prefill({ shop, context, shopper }: Visit): Promise<FormValues> {
 }
 
 /** Renders an order's returns for the top of its page, and when the shop received the latest other withdrawal. */
-export async function orderWithdrawalsHtml(shop: AppContext, access: ShopperOrder): Promise<Content> {
+export async function readOrderTasks(shop: AppContext, access: ShopperOrder): Promise<ShopperTasks> {
   const { i18n } = shop
   const { order } = access.found
-  if (order.number === null || access.isConfirmation) return ''
-  const all = await bestEffort(listOfOrder(shop, order, true))
-  const latest = all?.find((one) => !one.return)
-  return [
-    latest ? quietNotice(i18n.t('withdraw.ofOrder', { time: i18n.time(latest.receivedAt) })) : '',
-    all ? orderReturnsHtml(shop, access, all) : '',
-  ]
+  const isSkipped = order.number === null || access.isConfirmation
+  const all = isSkipped ? null : await bestEffort(listOfOrder(shop, order, true))
+  if (all === null) return { cards: '', hasNextAction: false, actions: '' }
+  const latest = all.find((one) => !one.return)
+  const received = latest
+    ? quietNotice(i18n.t('withdraw.ofOrder', { time: i18n.time(latest.receivedAt) }))
+    : ''
+  const tasks = listReturnTasks(shop, access, all)
+  return { ...tasks, cards: [received, tasks.cards] }
 }
 
 function offersWithdrawal(shop: SharedContext, buyer?: Contact): boolean {

@@ -39,6 +39,9 @@ const accountPages = [
   '/orders',
   '/account',
   '/account/email',
+  '/account/name',
+  '/account/security',
+  '/account/delete',
   '/account/addresses/new',
   '/nothing',
 ]
@@ -89,6 +92,7 @@ const adminPaths = [
   '/admin/legal',
   '/admin/snippets',
   '/admin/snippets/new',
+  '/admin/returns',
   '/admin/withdrawals',
   '/admin/subscribers',
   '/admin/subscribers/import',

@@ -147,7 +147,7 @@ describe('a purchase', needs(chromium), () => {
     await page.click('#note-panel summary')
     await page.fill('[name=note]', 'Ring twice')
     expect(await typed()).toBe(true)
-    await page.goto('/account')
+    await page.goto('/account/security')
     await page.click('form[action="/account/logout"] button')
     await page.waitForSelector('a[href="/login"]')
     expect(await typed()).toBe(false)

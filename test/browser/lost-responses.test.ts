@@ -88,8 +88,9 @@ describe('lost responses', needs(chromium), () => {
     await losing(page, 'GET /orders', () => page.goBack(), '#order')
     await page.click('.site-tools a[href="/orders"]')
     await page.waitForURL(/\/orders$/)
-    expect(await page.locator('main tbody tr').count()).toBe(1)
+    expect(await page.locator('.order-list li').count()).toBe(1)
     await page.click('.account-link:has-text("Ada Lovelace")')
+    await page.click('a[href="/account/security"]')
     const password = 'form[action="/account/password"]'
     await fill({ current: 'correct horse', password: 'battery staple' }, password)
     const changed = '.notice:text("log in with the new one")'
@@ -141,6 +142,6 @@ describe('lost responses', needs(chromium), () => {
     await page.waitForSelector(`#order[data-status=placed]:has-text("${ada.address}")`)
     await page.click('.site-tools a[href="/orders"]')
     await page.waitForURL(/\/orders$/)
-    expect(await page.locator('main tbody tr').count()).toBe(1)
+    expect(await page.locator('.order-list li').count()).toBe(1)
   })
 })

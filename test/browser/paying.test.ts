@@ -105,7 +105,7 @@ describe('payment', needs(chromium), () => {
     await page.goBack()
     await page.waitForSelector('#order a.pay')
     await page.goto('/orders')
-    await page.click('table a:has-text("Pay now")')
+    await page.click('.order-list a:has-text("Pay now")')
     await approve(page)
     await page.waitForSelector('#order[data-status=paid]')
   })

@@ -21,7 +21,11 @@ async function check(page: Page, name: string): Promise<void> {
 describe('a return', needs(chromium), () => {
   const shop = visitedShop(async (app) => {
     const price = { amount: 1_000, currency: 'USD' }
-    const variants = ['M', 'XL'].map((size) => ({ sku: `SOCK-${size}`, options: { Size: size }, price }))
+    const variants = Object.entries({ M: 1_000, XL: 1_250 }).map(([size, amount]) => ({
+      sku: `SOCK-${size}`,
+      options: { Size: size },
+      price: { ...price, amount },
+    }))
     const put = (path: string, json: object) =>
       fetchFrom(app, path, { method: 'PUT', headers: asAdmin, json })
     await put('/api/admin/products/sock', { title: 'Wool sock', variants })
@@ -72,6 +76,7 @@ describe('a return', needs(chromium), () => {
         await one.getByRole('group', { name: title }).getByLabel('Reason').selectOption(reason)
       }
       await one.getByRole('group', { name: 'sock' }).getByLabel('What would').selectOption({ index: 1 })
+      await one.getByRole('status').getByText('$2.50').waitFor()
     }
     await check(page, 'form')
     await page.getByRole('button', { name: 'Request return' }).dblclick()
@@ -91,7 +96,7 @@ describe('a return', needs(chromium), () => {
     await logInToAdmin(admin)
     await admin.goto('/admin/orders/pack?order=S-000001')
     await check(admin, 'scanned')
-    await admin.getByText('Review exchange').click()
+    await admin.getByText('Receive and exchange').click()
     await admin.getByRole('button', { name: 'Confirm exchange' }).click()
     await admin.getByRole('heading', { name: 'S-000002' }).waitFor()
     await admin.goto(`/admin/orders/${id}`)
@@ -100,11 +105,14 @@ describe('a return', needs(chromium), () => {
     await page.reload()
     await page.getByText('Already processed').waitFor()
     await check(page, 'partly-settled')
-    await admin.goto('/admin/withdrawals')
+    await admin.goto('/admin/returns')
     await admin.getByRole('link', { name: contact.name }).click()
-    await admin.getByText('Review refund').waitFor()
-    await check(admin, 'withdrawal')
-    await admin.getByText('Review refund').click()
+    await admin.getByRole('heading', { name: 'Return for S-000001' }).waitFor()
+    await check(admin, 'return')
+    await admin.goBack()
+    await admin.getByRole('columnheader', { name: 'Next step' }).waitFor()
+    await check(admin, 'list')
+    await admin.getByText('Receive and refund').click()
     await admin.locator('[name=reference]').fill('bank')
     await admin.getByRole('button', { name: 'Record refund of $10.00' }).click()
     await admin.getByText('Return completed').waitFor()

@@ -71,7 +71,7 @@ describe('orders with unfinished business', needs(chromium), () => {
 
     await page.goto(`/admin/orders/${parcel}`)
     await inspect(page, 'pending-return', 'Erasure pending', contact.name)
-    await follow(page, 'Review exchange')
+    await follow(page, 'Receive and exchange')
     await inspect(page, 'pending-exchange', 'Items that come back')
     await page.click('[name=confirm]')
     await inspect(page, 'pending-exchanged', 'S-000003', 'Erasure pending', contact.name)

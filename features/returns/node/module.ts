@@ -43,6 +43,11 @@ export const returnsModule = defineModule({
         WHERE receipt != 'none';`,
       ),
       { level: 4, additive: 'ALTER TABLE withdrawals ADD COLUMN request TEXT' },
+      {
+        level: 5,
+        additive: `CREATE INDEX withdrawals_by_kind ON withdrawals (request IS NULL, number);
+        CREATE INDEX withdrawals_by_kind_and_status ON withdrawals (request IS NULL, resolved_at_ms IS NULL, number);`,
+      },
     ],
   },
   triggers: [

@@ -90,6 +90,33 @@ export function countUnrequested(order: OrderRecord, withdrawals: readonly Withd
 }
 
 /**
+ * Returns the shipments whose period of `days` is running at `nowMs`, each with the units of each line that the
+ * order's `withdrawals` have `left`.
+ */
+function listRunning(order: OrderRecord, withdrawals: readonly Withdrawal[], days: number, nowMs: number) {
+  const shipments = listShipments(order).map((one) => ({
+    endMs: findPeriodEndMs(order, one, days),
+    left: sumByLine(order, one.lines),
+  }))
+  const listAt = (atMs: number) => shipments.filter(({ endMs }) => atMs <= endMs)
+  // Stored returns may name the cancellation of a shipment, which has credited nothing.
+  const isCredit = ({ entry }: { entry: number }) => listEvents(order)[entry]?.kind !== 'shipment-cancelled'
+  // Take each return's units from the oldest shipments whose periods were running when it was requested. A closed
+  // return has only its settled units.
+  for (const one of withdrawals)
+    for (const { line, quantity, credits } of one.return?.items ?? []) {
+      let units = one.resolvedAt ? sumBy(credits.filter(isCredit), (credit) => credit.quantity) : quantity
+      // oxlint-disable-next-line no-restricted-globals -- This reads no clock.
+      for (const { left } of listAt(Date.parse(one.receivedAt))) {
+        const taken = Math.min(units, left[line]!)
+        left[line]! -= taken
+        units -= taken
+      }
+    }
+  return listAt(nowMs)
+}
+
+/**
  * Returns how many units of each line a new return can include at `nowMs`, if the merchant offers returns for
  * `days`. `withdrawals` are those of the order.
  */
@@ -100,31 +127,29 @@ export function countOffered(
   nowMs: number,
 ): number[] {
   const isOffered = days > 0 && order.contact?.email && !order.erasure && !isCardPurchase(order)
-  const shipments = listShipments(order).map((one) => ({
-    endMs: findPeriodEndMs(order, one, days),
-    left: sumByLine(order, one.lines),
-  }))
-  const listRunning = (atMs: number) => shipments.filter(({ endMs }) => atMs <= endMs)
-  // Stored returns may name the cancellation of a shipment, which has credited nothing.
-  const isCredit = ({ entry }: { entry: number }) => listEvents(order)[entry]?.kind !== 'shipment-cancelled'
-  // Take each return's units from the oldest shipments whose periods were running when it was requested. A closed
-  // return has only its settled units.
-  for (const one of withdrawals)
-    for (const { line, quantity, credits } of one.return?.items ?? []) {
-      let units = one.resolvedAt ? sumBy(credits.filter(isCredit), (credit) => credit.quantity) : quantity
-      // oxlint-disable-next-line no-restricted-globals -- This reads no clock.
-      for (const { left } of listRunning(Date.parse(one.receivedAt))) {
-        const taken = Math.min(units, left[line]!)
-        left[line]! -= taken
-        units -= taken
-      }
-    }
+  const running = listRunning(order, withdrawals, days, nowMs)
   return countUnrequested(order, withdrawals).map((units, line) =>
     isOffered && order.lines[line]!.requiresShipping !== false
       ? Math.min(
           units,
-          sumBy(listRunning(nowMs), ({ left }) => left[line]!),
+          sumBy(running, ({ left }) => left[line]!),
         )
       : 0,
+  )
+}
+
+/**
+ * Returns until when all units of each line that `countOffered` counts can be returned. For a line in several
+ * parcels, that is the earliest end of their periods. It is Infinity for a line that has no such units.
+ */
+export function listDeadlinesMs(
+  order: OrderRecord,
+  withdrawals: readonly Withdrawal[],
+  days: number,
+  nowMs: number,
+): number[] {
+  const running = listRunning(order, withdrawals, days, nowMs)
+  return order.lines.map((_, line) =>
+    Math.min(...running.flatMap(({ left, endMs }) => (left[line]! > 0 ? endMs : []))),
   )
 }

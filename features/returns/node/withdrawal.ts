@@ -114,9 +114,15 @@ export const linkedMax = 100
 /** Open withdrawals are counted up to this number. */
 export const openCountMax = 1_000
 
+/** Whether a stored withdrawal is a `return`, or a `statement` from the withdrawal function. */
+export const withdrawalKindSchema = z.enum(['return', 'statement'])
+/** The kind of a withdrawal. Staff have a list for each. */
+export type WithdrawalKind = z.infer<typeof withdrawalKindSchema>
+
 /** A query for withdrawals, newest first. Filters are combined with AND. */
 export const withdrawalQuerySchema = z.object({
   status: z.enum(['open', 'resolved']).optional(),
+  kind: withdrawalKindSchema.optional(),
   order: orderIdSchema.optional(),
   limit: z.int().min(1).max(withdrawalsPerPageMax),
   /** The id of the last withdrawal of the previous page. */

@@ -2,15 +2,16 @@ import { parseInstant, formatInstant } from '#node/core/log/outcome.ts'
 import type { Value } from '#node/core/sqlite/connection.ts'
 import { PublishingTable } from '#node/shop/events/events-table.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
+import { takePage } from '#util/batches.ts'
 import { invalidRequest } from '#util/field-errors.ts'
 import type { OrderId, UserId } from '#util/ids.ts'
-import {
-  linkedMax,
-  type Statement,
-  type Withdrawal,
-  type WithdrawalPage,
-  type WithdrawalQuery,
-  type withdrawalEventTypes,
+import type {
+  Statement,
+  Withdrawal,
+  WithdrawalKind,
+  WithdrawalPage,
+  WithdrawalQuery,
+  withdrawalEventTypes,
 } from './withdrawal.ts'
 
 /** The tables of `shop.db` that withdrawal commands read and write. */
@@ -32,12 +33,20 @@ type WithdrawalRow = {
 
 const select = `SELECT id, received_at_ms AS receivedAtMs, statement, "order", order_number AS orderNumber,
   is_late AS isLate, receipt, resolved_at_ms AS resolvedAtMs, request FROM withdrawals`
-const pageSql = {
-  any: `${select} WHERE number < ? ORDER BY number DESC LIMIT ?`,
-  open: `${select} INDEXED BY open_withdrawals WHERE resolved_at_ms IS NULL AND number < ?
-    ORDER BY number DESC LIMIT ?`,
-  resolved: `${select} INDEXED BY resolved_withdrawals WHERE resolved_at_ms IS NOT NULL AND number < ?
-    ORDER BY number DESC LIMIT ?`,
+const numbersSql = {
+  any: 'SELECT number FROM withdrawals WHERE number < ? ORDER BY number DESC LIMIT ?',
+  open: `SELECT number FROM withdrawals INDEXED BY open_withdrawals
+    WHERE resolved_at_ms IS NULL AND number < ? ORDER BY number DESC LIMIT ?`,
+  resolved: `SELECT number FROM withdrawals INDEXED BY resolved_withdrawals
+    WHERE resolved_at_ms IS NOT NULL AND number < ? ORDER BY number DESC LIMIT ?`,
+  ofKind: `SELECT number FROM withdrawals INDEXED BY withdrawals_by_kind
+    WHERE (request IS NULL) = ? AND number < ? ORDER BY number DESC LIMIT ?`,
+  ofKindAndStatus: `SELECT number FROM withdrawals INDEXED BY withdrawals_by_kind_and_status
+    WHERE (request IS NULL) = ? AND (resolved_at_ms IS NULL) = ? AND number < ? ORDER BY number DESC LIMIT ?`,
+  // A null parameter matches every row. An order has at most `linkedMax` rows.
+  ofOrder: `SELECT number FROM withdrawals INDEXED BY withdrawals_by_order
+    WHERE "order" = ? AND ifnull((request IS NULL) = ?, 1) AND ifnull((resolved_at_ms IS NULL) = ?, 1)
+    AND number < ? ORDER BY number DESC LIMIT ?`,
 }
 const erase = 'UPDATE withdrawals SET statement = NULL, email_key = NULL, account = NULL'
 
@@ -130,31 +139,42 @@ export class WithdrawalTable extends PublishingTable<typeof withdrawalEventTypes
 
   /** Returns all withdrawals of an order, newest first. */
   listOfOrder(order: OrderId): Withdrawal[] {
-    return this.page({ order, limit: linkedMax }).items
+    const sql = `${select} WHERE "order" = ? ORDER BY number DESC`
+    return this.connection.all<WithdrawalRow>(sql, order).map(toWithdrawal)
+  }
+
+  /** Returns the row numbers of the matching withdrawals that precede `before`, newest first. */
+  #listNumbers({ status, kind, order, limit }: WithdrawalQuery, before = Number.MAX_SAFE_INTEGER): number[] {
+    const { connection } = this
+    const isStatement = kind === undefined ? null : Number(kind === 'statement')
+    const isOpen = status === undefined ? null : Number(status === 'open')
+    if (order !== undefined)
+      return connection.numbers(numbersSql.ofOrder, order, isStatement, isOpen, before, limit)
+    if (isStatement === null) return connection.numbers(numbersSql[status ?? 'any'], before, limit)
+    return isOpen === null
+      ? connection.numbers(numbersSql.ofKind, isStatement, before, limit)
+      : connection.numbers(numbersSql.ofKindAndStatus, isStatement, isOpen, before, limit)
   }
 
   /**
-   * Returns a page of withdrawals, newest first.
+   * Returns a page of withdrawals, newest first. It ends early at `pageLengthMax`, and the rows after that are
+   * not read, because each return holds the titles of up to 500 lines.
    * @throws `invalid-request` for an unknown cursor
    */
-  page({ status, order, limit, cursor }: WithdrawalQuery): WithdrawalPage {
+  page({ cursor, ...query }: WithdrawalQuery): WithdrawalPage {
+    const { connection } = this
     const [before] =
-      cursor === undefined
-        ? [Number.MAX_SAFE_INTEGER]
-        : this.connection.numbers('SELECT number FROM withdrawals WHERE id = ?', cursor)
-    if (before === undefined) throw invalidRequest('cursor: there is no such withdrawal')
-    const rows =
-      order === undefined
-        ? this.connection.all<WithdrawalRow>(pageSql[status ?? 'any'], before, limit + 1)
-        : this.connection
-            .all<WithdrawalRow>(
-              `${select} WHERE "order" = ? AND number < ? ORDER BY number DESC`,
-              order,
-              before,
-            )
-            .filter(({ resolvedAtMs }) => status !== (resolvedAtMs === null ? 'resolved' : 'open'))
-    const items = rows.slice(0, limit).map(toWithdrawal)
-    return { items, next: rows.length > limit ? (items.at(-1)?.id ?? null) : null }
+      cursor === undefined ? [] : connection.numbers('SELECT number FROM withdrawals WHERE id = ?', cursor)
+    if (cursor !== undefined && before === undefined)
+      throw invalidRequest('cursor: there is no such withdrawal')
+    const numbers = this.#listNumbers({ ...query, limit: query.limit + 1 }, before)
+    const items = takePage(
+      numbers
+        .values()
+        .take(query.limit)
+        .map((number) => toWithdrawal(connection.one<WithdrawalRow>(`${select} WHERE number = ?`, number)!)),
+    )
+    return { items, next: numbers.length > items.length ? items.at(-1)!.id : null }
   }
 
   /**
@@ -166,10 +186,8 @@ export class WithdrawalTable extends PublishingTable<typeof withdrawalEventTypes
     return this.connection.column(sql, emailKey, afterId, limit)
   }
 
-  countOpen(max: number): number {
-    const sql = `SELECT 1 FROM withdrawals INDEXED BY open_withdrawals
-      WHERE resolved_at_ms IS NULL AND number > 0 LIMIT ?`
-    return this.connection.numbers(sql, max).length
+  countOpen(max: number, kind?: WithdrawalKind): number {
+    return this.#listNumbers({ status: 'open', kind, limit: max }).length
   }
 
   countOfAccount(account: UserId): number {

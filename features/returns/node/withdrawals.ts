@@ -4,7 +4,7 @@ import { query } from '#node/core/module.ts'
 import type { OrderService } from '#node/shop/orders/orders.ts'
 import { toComparableEmail } from '#util/email.ts'
 import { requireFound } from '#util/errors.ts'
-import { createPageSchema, orderIdSchema } from '#util/id-schemas.ts'
+import { createPageSchema, omitUndefined, orderIdSchema } from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
 import { receiveWithdrawal, updateWithdrawal } from './commands.ts'
 import { withdrawalsOfPerson } from './erasure.ts'
@@ -12,10 +12,12 @@ import { cancelReturn, declineReturn, markArrival, requestReturn } from './retur
 import {
   openCountMax,
   withdrawalIdSchema,
+  withdrawalKindSchema,
   withdrawalQuerySchema,
   withdrawalSchema,
   withdrawalsPerPageMax,
   type Withdrawal,
+  type WithdrawalKind,
   type WithdrawalPage,
   type WithdrawalQuery,
 } from './withdrawal.ts'
@@ -31,7 +33,11 @@ const pageQuery = query('withdrawals', {
   request: z.object({ query: withdrawalQuerySchema }),
   response: createPageSchema(withdrawalSchema),
 })
-const openCountQuery = query('open-withdrawals', { level: 1, request: z.object({}), response: z.int() })
+const openCountQuery = query('open-withdrawals', {
+  level: 1,
+  request: z.object({ only: withdrawalKindSchema.optional() }),
+  response: z.int(),
+})
 const openReturnsQuery = query('orders-with-open-returns', {
   level: 5,
   request: z.object({ orders: z.array(orderIdSchema).max(withdrawalsPerPageMax) }),
@@ -59,7 +65,7 @@ export class WithdrawalService {
     this.#orders = orders
     log.handleQuery(getQuery, ({ id }) => shop.withdrawals.get(id))
     log.handleQuery(pageQuery, (request) => shop.withdrawals.page(request.query))
-    log.handleQuery(openCountQuery, () => shop.withdrawals.countOpen(openCountMax))
+    log.handleQuery(openCountQuery, ({ only }) => shop.withdrawals.countOpen(openCountMax, only))
     log.handleQuery(withdrawalsOfPerson, ({ emailKey, afterId }) =>
       shop.withdrawals.listIdsByEmail(emailKey, afterId, withdrawalsPerPageMax),
     )
@@ -136,8 +142,14 @@ export class WithdrawalService {
    * withdrawals.
    * @throws `no-primary`, or `invalid-request` for an unknown cursor
    */
-  list(wanted: WithdrawalQuery, { stale = false } = {}): Promise<WithdrawalPage> {
-    return this.#log.query(pageQuery, { query: wanted }, { isLinearizable: !stale })
+  async list(wanted: WithdrawalQuery, { stale = false } = {}): Promise<WithdrawalPage> {
+    const options = { isLinearizable: !stale }
+    const { kind, ...anyKind } = wanted
+    if (kind === undefined || this.#log.supports({ level: 5 }))
+      return await this.#log.query(pageQuery, { query: wanted }, options)
+    // A voter of the previous release can't filter by kind. The page may then be short, or even empty.
+    const { items, next } = await this.#log.query(pageQuery, { query: anyKind }, options)
+    return { items: items.filter((one) => (one.return ? 'return' : 'statement') === kind), next }
   }
 
   /**
@@ -149,10 +161,12 @@ export class WithdrawalService {
   }
 
   /**
-   * Returns the number of open withdrawals, at most `openCountMax`.
+   * Returns the number of open withdrawals, or of those of one kind, at most `openCountMax`.
    * @throws `no-primary`
    */
-  countOpen(): Promise<number> {
-    return this.#log.query(openCountQuery, {})
+  async countOpen(kind?: WithdrawalKind): Promise<number> {
+    if (kind === undefined || this.#log.supports({ level: 5 }))
+      return await this.#log.query(openCountQuery, omitUndefined({ only: kind }))
+    return (await this.list({ status: 'open', kind, limit: withdrawalsPerPageMax })).items.length
   }
 }

@@ -129,6 +129,8 @@ export const previewSchema = z.object({
    * refund.
    */
   balance: z.int(),
+  /** For an exchange, how much it adds to that balance. Absent if the returned items are refused. */
+  difference: z.int().optional(),
   /** Why the draft would be refused. `path` names its field. */
   rejection: z
     .object({ problem: messageSchema, path: text().optional(), max: z.int().optional() })

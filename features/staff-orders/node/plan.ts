@@ -45,7 +45,7 @@ import { countUnits } from './stock.ts'
  * credit for the returned items.
  */
 export type DraftPlan = PricedDraft &
-  Pick<Preview, 'current' | 'credited' | 'balance'> & {
+  Pick<Preview, 'current' | 'credited' | 'balance' | 'difference'> & {
     readonly rejection: Rejection | null
     /**
      * The related orders (the original order and its exchanges) whose prices the draft changes, with their
@@ -259,11 +259,13 @@ function settle(
   const after = alignTax(read, before, [{ ...own, quote, total: quote.total }, ...shared], [own, ...shared])
   const repriced = after.slice(1).filter((order) => !others.includes(order))
   const balances = listRelated(read, base).map((order) => getExpectedLedger(order).balance)
+  const difference = sumTotals(after) - sumTotals(before)
   return {
     ...priced,
     items: { ...priced.items, quote: getQuote(after[0]!), total: after[0]!.total },
     current: getCurrent(after[0]!).quote,
-    balance: sum(balances) + sumTotals(after) - sumTotals(before),
+    balance: sum(balances) + difference,
+    difference,
     repriced,
     rejection: checkRepricing(tables, repriced),
   }

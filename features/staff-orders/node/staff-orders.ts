@@ -67,6 +67,7 @@ export class StaffOrderService {
         ...(plan.unrouted.length > 0 && { unrouted: plan.unrouted }),
         credited,
         balance,
+        ...(plan.difference !== undefined && { difference: plan.difference }),
         rejection,
       }
     })

@@ -5,6 +5,7 @@
  * because the customer would then pay for the end of a sale, or be refunded for the start of a sale.
  */
 
+import type { Product } from '#node/shop/catalog/product.ts'
 import { findFormerPrice, type Variant } from '#node/shop/catalog/variant.ts'
 import type { SellingCurrency } from '#node/shop/currency/conversion.ts'
 import { priceVariant } from '#node/shop/currency/prices.ts'
@@ -41,8 +42,22 @@ export function priceOtherVariant(
   conversion: SellingCurrency | undefined,
 ): number | undefined {
   if (!isSameProduct(tables, variant, line)) return undefined
+  const product = tables.products.get(tables.variants.get(variant)!.handle)!
+  return priceWithin(product, variant, line, conversion, tables.pricing.amountStep(conversion))
+}
+
+/**
+ * Like `priceOtherVariant`, for a `variant` of the line's own product. `variants` need to hold only those two,
+ * unless the line's variant was deleted. The result is rounded to `step` minor units.
+ */
+export function priceWithin(
+  { variants, isGiftCard }: Pick<Product, 'variants' | 'isGiftCard'>,
+  variant: VariantId,
+  line: OrderLine,
+  conversion: SellingCurrency | undefined,
+  step: number | undefined,
+): number {
   const agreed = line.unitPrice
-  const { variants, isGiftCard } = tables.products.get(tables.variants.get(variant)!.handle)!
   const convert = ({ amount }: Variant['price']): number =>
     priceVariant({ price: amount, isGiftCard }, { currency: conversion })
   const wanted = variants.find((item) => item.id === variant)!
@@ -57,7 +72,7 @@ export function priceOtherVariant(
   const getPrice = (one: Variant): number => convert((isCurrent ? null : findFormerPrice(one)) ?? one.price)
   const [from, to] = [getPrice(old), getPrice(wanted)]
   // A customer who paid less than today's price gets the same percentage off the new variant.
-  if (agreed < from) return scale(agreed, to, from, tables.pricing.amountStep(conversion))
+  if (agreed < from) return scale(agreed, to, from, step)
   // Anybody else pays the whole difference, but is never asked to top up beyond the new variant's price. For
   // example, S was bought for $100, and now costs $30. M still costs $100, so changing to M is free.
   return to >= agreed ? to : agreed + to - from

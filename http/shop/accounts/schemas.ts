@@ -33,6 +33,11 @@ export const deleteAccountBody = requestObject('DeleteAccount', { password: know
 /** The body that changes the email address. */
 export const emailBody = requestObject('NewEmail', { email: emailField, password: knownPassword })
 
+/** The body that changes the name. */
+export const nameBody = requestObject('NewName', {
+  name: z.string().trim().max(200).describe('An empty text removes the name'),
+})
+
 /** The `data` of the `account.*` events. */
 export const accountEvents: EventFormat = {
   subject: 'account',

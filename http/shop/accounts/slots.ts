@@ -3,8 +3,12 @@
 import type { Contact } from '#crdt/order-details.ts'
 import type { AppRequest } from '#http/core/context.ts'
 import { defineSlot } from '#http/core/slots.ts'
+import { defineVisitorSlot } from '#http/core/ui/html-slots.ts'
 import type { LogIndex, UserId } from '#util/ids.ts'
 import type { CustomerVisit } from './storefront/components.ts'
+
+/** A slot for the main column of an account's page, with which the page begins. */
+export const accountSections = defineVisitorSlot<UserId>()
 
 /**
  * A slot through which other features prefill the form for a new address. The first address that any `find`

@@ -27,6 +27,7 @@ import {
 import {
   accountBody,
   deleteAccountBody,
+  nameBody,
   resetRequestBody,
   loginBody,
   passwordBody,
@@ -202,6 +203,14 @@ export const accountRoutes = [
     problems: ['email-taken', ...accountProblems],
     handler: async (request) =>
       renewSession(request, await changeEmail(request, request.body), 'the email was changed'),
+  }),
+  shopper.put('/api/account/name', {
+    summary: 'Change the name. Orders and saved addresses keep theirs',
+    cost: costs.accountChange,
+    body: nameBody,
+    response: 'Changed',
+    problems: accountProblems,
+    handler: ({ shop, user, body }) => shop.node.users.changeName(user, body.name),
   }),
   shopper.delete('/api/account', {
     summary: 'Delete the account. Its orders remain, and lose their personal data once they are closed',

@@ -31,6 +31,7 @@ import { orderProblemFields } from './schemas.ts'
 import { orderEvents } from './serializers.ts'
 import { orderNotices } from './slots.ts'
 import { orderForms } from './storefront/changes.ts'
+import { recentOrdersSection } from './storefront/list.ts'
 import { orderPages, addressOfOrder } from './storefront/pages.ts'
 import { unpaidOrderNotices } from './storefront/unpaid.ts'
 
@@ -83,6 +84,7 @@ export const ordersFeature = defineFeature({
   fills: [
     cartNotices.fill({ render: (shop, cart) => unpaidOrderNotices(shop, cart, { page: 'cart' }) }),
     addressOfOrder,
+    recentOrdersSection,
     orderNotices.fill({ position: 30, permission: 'orders:read', render: unassignedNotice }),
   ],
 })

@@ -5,7 +5,7 @@ import type { AppContext } from '#http/core/context.ts'
 import type { AdminVisit } from '#http/core/routes/admin-page.ts'
 import type { PageResult, Visit } from '#http/core/routes/page.ts'
 import { defineSlot } from '#http/core/slots.ts'
-import type { FormValues } from '#http/core/ui/forms/fields.ts'
+import type { Content, FormValues } from '#http/core/ui/forms/fields.ts'
 import { defineAdminSlot, defineVisitorSlot } from '#http/core/ui/html-slots.ts'
 import type { View } from '#http/core/ui/layouts/layout.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
@@ -75,13 +75,26 @@ export const orderSheets = defineSlot<{
 export type ShopperOrder = OrderAccess & { readonly isConfirmation: boolean }
 
 /**
- * A slot on the shopper's order page, above the order's history. Neither this slot nor the next two are
+ * A slot on the shopper's order page, for the order's documents. Neither this slot nor the next three are
  * rendered for a visitor who came by a `payment` link.
  */
 export const shopperOrderDocuments = defineVisitorSlot<ShopperOrder>()
 /** A slot on the shopper's order page, above the order's items. */
 export const shopperOrderNotices = defineVisitorSlot<ShopperOrder>()
-/** A slot on the shopper's order page, below the order's history. */
+/** What a feature lets the shopper do with an order. */
+export type ShopperTasks = {
+  /** What the shopper has begun, such as a return. It is shown below the order's status. */
+  readonly cards: Content
+  /** Whether a card has the page's main button. The page then offers no next action of its own. */
+  readonly hasNextAction: boolean
+  /** Minor buttons, which join "Order again" and "Cancel order". */
+  readonly actions: Content
+}
+/** A slot on the shopper's order page, for what the shopper can do with the order. */
+export const shopperOrderTasks = defineSlot<{
+  readonly read: (shop: AppContext, shown: ShopperOrder) => Promise<ShopperTasks>
+}>()
+/** A slot at the end of the shopper's order page. */
 export const shopperOrderBlocks = defineVisitorSlot<ShopperOrder>()
 /** A slot for remarks below the statuses in the shopper's list of orders. `read` gets the orders of one page. */
 export const shopperOrderRemarks = defineSlot<{

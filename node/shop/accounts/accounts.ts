@@ -24,7 +24,14 @@ import {
   toUserInfo,
 } from './account.ts'
 import type { AccountContext } from './accounts-table.ts'
-import { createAccount, recordPasswordReset, resetPassword, setPassword, setEmail } from './commands.ts'
+import {
+  createAccount,
+  recordPasswordReset,
+  resetPassword,
+  setPassword,
+  setEmail,
+  setName,
+} from './commands.ts'
 import { createGuests } from './guests.ts'
 import { accountByEmail, accountById, accountOrSuccessor, accountsAfter, emailLengthMax } from './queries.ts'
 import { followRevocations } from './revocation-puller.ts'
@@ -87,6 +94,16 @@ export function createUserService(context: AccountContext, carts: CartService) {
     ...createLogins(context, completeLogin),
     ...createCredentialChanges(context, sessions),
     ...createPasswordResets(context, sessions, completeLogin),
+
+    /**
+     * Changes an account's name. An empty name removes it.
+     * @throws `forbidden` for a guest, `unauthorized` if the account was deleted, `conflict` below feature
+     * level 5, `no-primary`, `outcome-unknown`
+     */
+    async changeName(user: UserId, name: string): Promise<void> {
+      if (isGuest(user)) throw forbidden('a guest has no account')
+      await log.submit(setName, { user, ...(name !== '' && { name }) })
+    },
 
     /**
      * Returns the next page of accounts, ordered by id; empty after the last.

@@ -170,6 +170,20 @@ export const setEmail = command('account.email', {
   },
 })
 
+/** Changes an account's name, or removes it. Idempotent. The orders keep the names that they were placed with. */
+export const setName = command('account.name', {
+  level: 5,
+  body: z.object({ user: userIdSchema, name: accountRecordSchema.shape.name }),
+  apply(tables: AccountRows, { user, name }) {
+    const account = tables.accounts.get(user)
+    if (account === null) return failed('unauthorized', 'this account no longer exists')
+    const named = { ...account, name }
+    tables.accounts.put(named)
+    updateDigest(tables, accountText(account), accountText(named))
+    return succeeded(null)
+  },
+})
+
 /** Revokes all sessions of an account. */
 export const revokeSessions = command('account.revoke-sessions', {
   level: 1,
@@ -309,6 +323,7 @@ export const accountCommands = [
   setPassword,
   resetPassword,
   setEmail,
+  setName,
   revokeSessions,
   recordPasswordReset,
   verifyEmail,

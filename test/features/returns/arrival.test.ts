@@ -19,7 +19,7 @@ test.for([
     const returnId = String((await ask([{ ...one, reason }])).json['id'])
     const { client } = await hire(app, 'Pat', 'packer')
     const scan = async () => toWords(await client.get('/admin/orders/pack?order=S-000001'))
-    const mark = (hasArrived: string) => client.post(`/admin/withdrawals/${returnId}/arrival`, { hasArrived })
+    const mark = (hasArrived: string) => client.post(`/admin/returns/${returnId}/arrival`, { hasArrived })
     for (const answer of ['true', 'false']) await mark(answer)
     expect(await scan()).toContain('Mark parcel as arrived')
     for (const answer of ['true', 'true']) expect((await mark(answer)).status).toBe(303)
@@ -31,7 +31,7 @@ test.for([
     expect(await readQuantity(app, 'SHIRT-S')).toBe(5)
 
     const { clerk, confirm } = await review(app, returnId, 'refund')
-    expect((await clerk.get('/admin/withdrawals')).text).toContain('Parcel arrived')
+    expect((await clerk.get('/admin/returns')).text).toContain('Parcel arrived')
     await confirm()
     expect(await readQuantity(app, 'SHIRT-S')).toBe(quantity)
     expect((await callAdmin(app, 'GET', `orders/${id}`)).json['awaitedReturns'] ?? []).toEqual([])

@@ -18,8 +18,8 @@ describe('a request', () => {
     await cancel(first)
     const second = String((await ask([one])).json['id'])
     const clerk = await AdminClient.at(app)
-    for (const status of ['resolved', 'open']) await clerk.post(`/admin/withdrawals/${second}`, { status })
-    await clerk.post(`/admin/withdrawals/${second}/decline`, { [`message-${second}`]: 'Worn' })
+    for (const status of ['resolved', 'open']) await clerk.post(`/admin/returns/${second}`, { status })
+    await clerk.post(`/admin/returns/${second}/decline`, { [`message-${second}`]: 'Worn' })
 
     const { json } = await callAdmin(app, `orders/${id}`)
     expect(json['history']!.slice(-6)).toMatchObject(
@@ -33,7 +33,7 @@ describe('a request', () => {
       /Return declined by staff.*1 × .*Return reopened.*Return closed.*Return request canceled by the customer/,
     )
     expect(toWords(await fetchFrom(app, `/orders/${id}`, { token }))).toMatch(
-      /History.*Return requested.*1 × .*Return request canceled.*Return declined/,
+      /Timeline.*Return requested.*1 × .*Return request canceled.*Return declined/,
     )
     expect(countOrderEvents()).toBe(eventCount)
   })

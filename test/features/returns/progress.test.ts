@@ -11,7 +11,7 @@ import { asCustomer, buy, offerReturns, one, refund, start, units, variantOf } f
 describe('closing a return', () => {
   test('tells the customer once, on the page and by e-mail, that nothing was refunded', async () => {
     const { app, id, token, ask, read } = await start()
-    const path = `/admin/withdrawals/${String((await ask([one])).json['id'])}`
+    const path = `/admin/returns/${String((await ask([one])).json['id'])}`
     const clerk = await AdminClient.at(app)
     for (const _ of [1, 2]) await clerk.post(path, { status: 'resolved' })
     expect((await read())['items']).toMatchObject([
@@ -23,7 +23,7 @@ describe('closing a return', () => {
     expect(
       (await readMails(app)).filter(({ subject }) => subject === 'Return closed: S-000001'),
     ).toMatchObject([{ to: contact.email, text: expect.stringContaining('without refunding or exchanging') }])
-    expect(toWords(await clerk.get('/admin/withdrawals?status=resolved'))).toContain('Closed without refund')
+    expect(toWords(await clerk.get('/admin/returns?status=resolved'))).toContain('Closed without refund')
   })
 
   test('is not needed after a refund of a plain amount, once staff say which items that was for', async () => {
@@ -107,12 +107,12 @@ describe('a customer', () => {
     const { app, id, token, ask } = await start()
     const open = async (path: string) => toWords(await fetchFrom(app, path, { token }))
     await ask([one])
-    expect(await open('/orders')).toContain('Shipped Return requested')
+    expect(await open('/orders')).toContain('Shipped $112.80 Return requested')
     expect(await open(`/orders/${id}`)).toMatch(/Return requested.*Subtotal/)
     const lines = [{ variant: variantOf(app, 'SHIRT-M'), quantity: 2 }]
     await app.node.staffOrders.create({ lines, exchange: { order: id, lines: units } }, 'key', 'Zoë')
     expect(await open('/orders')).toMatch(
-      /Placed Exchange for order S-000001 Waiting for your payment.* Shipped Waiting for your return/,
+      /Placed \S+ Exchange for order S-000001 Waiting for your payment.* Shipped \S+ Waiting for your return/,
     )
     expect(await open('/orders')).not.toContain('Return requested')
   })

@@ -71,11 +71,21 @@ export function exchange(app: TestNode, order: OrderId, sku: string) {
   return app.node.staffOrders.create(draft, randomUUID(), 'Zoë')
 }
 
-/** Opens the filled-in form to which a return's page links. Returns the function that confirms it. */
-export async function review(app: TestNode, withdrawal: unknown, page: 'refund' | 'exchange') {
+/**
+ * Opens the filled-in form to which a return's page links, without saying that the parcel is here, unless it
+ * `isReceived`. Returns the function that confirms it.
+ */
+export async function review(
+  app: TestNode,
+  withdrawal: unknown,
+  page: 'refund' | 'exchange',
+  isReceived = false,
+) {
   const clerk = await AdminClient.at(app)
-  const { text } = await clerk.get(`/admin/withdrawals/${String(withdrawal)}`)
-  const href = new RegExp(`href="([^"]+/${page}\\?[^"]+)"`).exec(text)![1]!.replaceAll('&amp;', '&')
+  const { text } = await clerk.get(`/admin/returns/${String(withdrawal)}`)
+  const href = Array.from(text.matchAll(new RegExp(`href="([^"]+/${page}\\?[^"]+)"`, 'g')))
+    .map(([, link]) => link!.replaceAll('&amp;', '&'))
+    .find((link) => link.includes('arrived=true') === isReceived)!
   const form = (await clerk.get(href)).text
   const fields = readFormFields(form, /<form[^>]*class="((?:refund|draft)[^"]*)"/.exec(form)![1]!)
   const confirm = /name="confirm"\s+value="([^"]*)"/.exec(form)![1]!

@@ -346,7 +346,7 @@ describe('staff', () => {
     const withdrawal = String((await ask([{ ...one, quantity: 2 }])).json['id'])
     await refund(app, id)
     const clerk = await AdminClient.at(app)
-    await clerk.post(`/admin/withdrawals/${withdrawal}/decline`, {
+    await clerk.post(`/admin/returns/${withdrawal}/decline`, {
       [`message-${withdrawal}`]: 'One was <worn>',
     })
     const page = await fetchFrom(app, `/orders/${id}`, { token })
@@ -415,7 +415,7 @@ describe('staff', () => {
     const { client } = await hire(app, 'Pat', 'packer')
     const scan = async () => toWords(await client.get('/admin/orders/pack?order=S-000001'))
     expect(await scan()).toMatch(/Return requested 1 × Linen Shirt – S Too small · Refund/)
-    expect(await scan()).not.toMatch(/Review refund|Decline|Lovelace/)
+    expect(await scan()).not.toMatch(/and refund|in advance|Decline|Lovelace/)
     await (await review(app, json['id'], 'refund')).confirm()
     expect(await scan()).toContain('Mark as arrived')
   })

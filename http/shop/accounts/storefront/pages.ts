@@ -10,7 +10,6 @@ import {
   finePrint,
   hidden,
   narrowView,
-  notice,
   paragraph,
   secondaryButton,
   textLink,
@@ -34,7 +33,6 @@ import {
 import { accountBody, deleteAccountBody, loginBody, passwordBody } from '#http/shop/accounts/schemas.ts'
 import { forgetEntries } from '#http/shop/carts/entries.ts'
 import { itemCountCookie } from '#http/shop/carts/storefront/components.ts'
-import { addressList } from './address-book.ts'
 import {
   ownEmail,
   newPassword,
@@ -45,8 +43,11 @@ import {
   loggedInResponse,
 } from './components.ts'
 import { emailPages } from './email-pages.ts'
+import { overviewPages, securityPath } from './overview.ts'
 import { passwordResetPages } from './password-reset-pages.ts'
-import { prefillIdentity, savedAddresses } from './prefill.ts'
+import { prefillIdentity } from './prefill.ts'
+
+const deletionPath = '/account/delete'
 
 /** The errors that the shopper can correct in the form. */
 const formErrors: ErrorMessages = {
@@ -117,20 +118,14 @@ function authPages(kind: 'login' | 'register'): Page[] {
   ]
 }
 
-async function accountView({ shop, shopper }: CustomerVisit, message: Content): Promise<View> {
+/** Renders the forms that change the password, end all sessions, and delete the account. */
+async function securityView({ shop, shopper }: CustomerVisit, message: Content = ''): Promise<View> {
   const { i18n } = shop
   const password = (name: string, label: MessageKey, create = currentPassword): Content =>
     create(createInputs(shop), i18n, label).definition.render(blankForm, name)
-  const [profile, saved] = await Promise.all([loadProfile(shop, shopper), savedAddresses(shop, shopper)])
+  const profile = await loadProfile(shop, shopper)
   const { email = '' } = profile
-  const body = html`<form class="account-header chips" method="post" action="/logout">
-      <span>${email}</span>
-      ${textLink('/account/email', i18n.t('account.emailChange'))}
-      <button class="link">${i18n.t('frame.logOff')}</button>
-    </form>
-    ${message}
-    <h2>${i18n.t('account.addresses')}</h2>
-    ${addressList(i18n, saved)}
+  const body = html`${message}
     <h2>${i18n.t('account.password')}</h2>
     <form method="post" action="/account/password">
       ${usernameField(email)} ${password('current', 'account.passwordNow')}
@@ -143,13 +138,22 @@ async function accountView({ shop, shopper }: CustomerVisit, message: Content): 
       ${secondaryButton(i18n.t('account.logOffAll'))}
       <small>${i18n.t('account.logOffAllText')}</small>
     </form>
-    <h2>${i18n.t('account.delete')}</h2>
-    <form method="post" action="/account/delete">
-      ${usernameField(email)} ${password('password', 'entry.password')}
+    ${paragraph(textLink(deletionPath, i18n.t('account.delete')))}
+    ${paragraph(textLink('/account', i18n.t('account.back')))}`
+  return { ...narrowView(i18n.t('account.security'), body, 'narrow account'), profile }
+}
+
+async function deletionView({ shop, shopper }: CustomerVisit, message: Content = ''): Promise<View> {
+  const { i18n } = shop
+  const profile = await loadProfile(shop, shopper)
+  const password = currentPassword(createInputs(shop), i18n, 'entry.password')
+  const body = html`${message} ${paragraph(`${i18n.t('account.deleteText')} ${retentionText(shop)}`)}
+    <form method="post" action="${deletionPath}">
+      ${usernameField(profile.email ?? '')} ${password.definition.render(blankForm, 'password')}
       ${secondaryButton(i18n.t('account.deleteDo'))}
-      <small>${i18n.t('account.deleteText')} ${retentionText(shop)}</small>
-    </form>`
-  return { ...narrowView(i18n.t('account.title'), body, 'narrow account'), profile }
+    </form>
+    ${paragraph(textLink('/account', i18n.t('account.back')))}`
+  return { ...narrowView(i18n.t('account.delete'), body), profile }
 }
 
 function retentionText({ node, i18n }: AppContext): string {
@@ -160,15 +164,15 @@ function retentionText({ node, i18n }: AppContext): string {
 type AccountAction = (visit: CustomerVisit & { readonly typed: FormValues }) => Promise<Response>
 
 /**
- * Defines the POST handler for a form on the account page. Each of these forms revokes the session, so a
+ * Defines the POST handler for a form of `view`. Each of these forms revokes the session, so a
  * second submission arrives logged out. It is redirected to the login page, where `ended=true` explains why.
  */
-function accountForm(path: string, cost: Cost, run: AccountAction): Page {
+function accountForm(path: string, cost: Cost, view: typeof securityView, run: AccountAction): Page {
   const { submit } = shopperForm<Inputs, CustomerVisit>({
     inputs: () => ({}),
     run: (_values, visit) => run(visit),
     errors: formErrors,
-    view: (_fields, visit) => accountView(visit, visit.message),
+    view: (_fields, visit) => view(visit, visit.message),
   })
   return customers('next=/account&ended=true').post(path, { cost }, submit)
 }
@@ -193,21 +197,18 @@ export const accountPages = [
     if (shopper !== null) await shop.node.users.revoke(shopper.claims.id, shopper.claims.expiresAtMs)
     return loggedOutResponse(visit)
   }),
-  customers().get('/account', costs.remote, async (visit) => {
-    const { shop, context } = visit
-    const changed = context.req.query('changed')
-    if (changed !== 'password' && changed !== 'email') return await accountView(visit, '')
-    return await accountView(visit, notice(shop.i18n.t(`account.${changed}Changed`)))
-  }),
-  accountForm('/account/password', costs.password, async ({ shop, context, user, typed }) => {
+  ...overviewPages,
+  customers(`next=${securityPath}`).get(securityPath, costs.remote, (visit) => securityView(visit)),
+  customers(`next=${deletionPath}`).get(deletionPath, costs.remote, (visit) => deletionView(visit)),
+  accountForm('/account/password', costs.password, securityView, async ({ shop, context, user, typed }) => {
     const session = await changePassword({ shop, context, user }, checkForm(passwordBody, typed))
     return seeOther(shop, '/account?changed=password', shop.auth.createSessionCookie(context, session))
   }),
-  accountForm('/account/logout', costs.remote, async (visit) => {
+  accountForm('/account/logout', costs.remote, securityView, async (visit) => {
     await logOutEverywhere(visit.shop, visit.shopper.claims)
     return loggedOutResponse(visit)
   }),
-  accountForm('/account/delete', costs.password, async (visit) => {
+  accountForm(deletionPath, costs.password, deletionView, async (visit) => {
     await deleteAccount(visit, checkForm(deleteAccountBody, visit.typed).password)
     return loggedOutResponse(visit)
   }),

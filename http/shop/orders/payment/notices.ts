@@ -27,12 +27,6 @@ import { type HowToPay, createPaymentPath, findPaymentUrl, findWayToPay, listWay
 import { describeUndecided, listRefundRows, loadDueRefund } from './refund-parts.ts'
 import { createTransferQr, listTransferFacts } from './transfer.ts'
 
-/** Renders "Pay now" if the order is payable. */
-export function payLink(shop: AppContext, order: OrderRecord): Html | '' {
-  if (findPaymentUrl(shop, order) === null) return ''
-  return textLink(createPaymentPath(shop, order), shop.i18n.t('pay.now'))
-}
-
 /**
  * Renders a "Pay" button for each payment gateway. The buttons are links, because the Content Security Policy
  * blocks forms that lead to another site.

@@ -307,7 +307,7 @@ function describeEvent(i18n: I18n, order: OrderRecord, event: HistoryEvent): str
 }
 
 /** Returns lines as text, such as `2 × Mug, 1 × Shirt`. */
-function formatUnits(lines: OrderLine[]): string {
+export function formatUnits(lines: readonly OrderLine[]): string {
   return lines.map(({ quantity, title }) => `${quantity} × ${title}`).join(', ')
 }
 
@@ -388,10 +388,10 @@ function orderLines(shop: AppContext, order: OrderRecord): Html | '' {
   return html`${items} ${orderTotalsHtml(i18n, order)} ${balanceHtml(i18n, order)}`
 }
 
-/** Renders an order's status history. */
-export function orderHistory(i18n: I18n, stored: OrderRecord): Html {
+/** Renders an order's timeline: what has happened, oldest first, and then the `upcoming` steps. */
+export function orderTimeline(i18n: I18n, stored: OrderRecord, upcoming: readonly string[]): Html {
   const order = withCustomerTitles(stored, i18n.translate)
-  const items = listEvents(order).map((event) => {
+  const past = listEvents(order).map((event) => {
     const label = describeEvent(i18n, order, event)
     if (label === null) return ''
     const parts = event.kind === 'refunded' ? listRefundRows(i18n, order, event) : []
@@ -402,12 +402,15 @@ export function orderHistory(i18n: I18n, stored: OrderRecord): Html {
     return html`<li>
       ${label}
       <small><time datetime="${event.at}">${i18n.time(event.at)}</time></small>
-      ${details.map((text) => smallText(text, 'subline'))}
+      ${details.map((text) => smallText(text))}
     </li>`
   })
+  const later = upcoming.map(
+    (label) => html`<li class="muted">${label} ${smallText(i18n.t('order.upcoming'))}</li>`,
+  )
   return html`<h2>${i18n.t('order.history')}</h2>
-    <ol class="history">
-      ${items}
+    <ol class="timeline plain-list">
+      ${past} ${later}
     </ol>`
 }
 

@@ -24,7 +24,8 @@ import type { OrderReadResult } from '#node/shop/orders/requests.ts'
 import { toComparableEmail } from '#util/email.ts'
 import { notFound } from '#util/errors.ts'
 import { createChallenge } from './challenge.ts'
-import { orderHistory, staleNotice, headline, orderContents } from './components.ts'
+import { orderTimeline, staleNotice, headline, orderContents } from './components.ts'
+import { listUpcoming } from './progress.ts'
 
 const path = '/find-order'
 const searchSchema = z.object({ number: z.string(), email: z.string() })
@@ -72,7 +73,8 @@ export function foundOrderView(shop: AppContext, found: OrderReadResult, documen
   const lost = i18n.write('find.lost', { link: textLink('/orders', i18n.t('orders.title')) })
   const body = html`<section class="order" data-status="${order.status}">
     ${staleNotice(i18n, found)} ${headline(shop, order)} ${paymentNotice(shop, order)}
-    ${orderContents(shop, order)} ${orderHistory(i18n, order)} ${documents || finePrint(i18n.t('find.less'))}
+    ${orderTimeline(i18n, order, listUpcoming(shop, order))} ${orderContents(shop, order)}
+    ${documents || finePrint(i18n.t('find.less'))}
     ${finePrint(shop.node.mail.isConfigured() ? html`${i18n.t('find.more')} ${lost}` : i18n.t('find.moreManual'))}
   </section>`
   return { title: order.number ?? '', body }

@@ -1,7 +1,6 @@
 import { html, raw } from 'hono/html'
 import type { Shopper } from '#http/core/auth/auth.ts'
 import type { AppContext } from '#http/core/context.ts'
-import { readQuery } from '#http/core/routes/input.ts'
 import { readLink } from '#http/core/routes/link-tokens.ts'
 import { bestEffort, seeOther, visitors, type Visit } from '#http/core/routes/page.ts'
 import { getQueryValues } from '#http/core/routes/query.ts'
@@ -12,15 +11,11 @@ import {
   buttonLink,
   factList,
   hiddenWithKey,
-  nextPageLink,
   notice,
   paragraph,
   secondaryButton,
   strongText,
-  table,
   textLink,
-  toolbar,
-  smallText,
 } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import type { FormValues } from '#http/core/ui/forms/fields.ts'
@@ -30,48 +25,45 @@ import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { addressDefaults } from '#http/shop/accounts/slots.ts'
 import { savedAddresses } from '#http/shop/accounts/storefront/prefill.ts'
 import { addressLines } from '#http/shop/addresses/address.ts'
-import { formatCurrentTotal, requireOrder } from '#http/shop/orders/actions.ts'
+import { requireOrder } from '#http/shop/orders/actions.ts'
 import { renderInOrderLanguage } from '#http/shop/orders/language.ts'
 import { orderFieldsHtml } from '#http/shop/orders/metadata.ts'
 import { getOrderLinks } from '#http/shop/orders/order-links.ts'
 import { describeCardReturn, listCardRows } from '#http/shop/orders/payment/gift-cards.ts'
-import { payLink, paymentNotice } from '#http/shop/orders/payment/notices.ts'
+import { paymentNotice } from '#http/shop/orders/payment/notices.ts'
 import { awaitsOnlinePayment, findWayToPay } from '#http/shop/orders/payment/provider.ts'
-import { ordersQuery } from '#http/shop/orders/schemas.ts'
 import {
   shopperOrderDocuments,
   shopperOrderBlocks,
   shopperOrderViews,
-  accountOrdersBlocks,
   shopperOrderNotices,
-  shopperOrderRemarks,
+  shopperOrderTasks,
+  type ShopperOrder,
+  type ShopperTasks,
 } from '#http/shop/orders/slots.ts'
 import { toFact } from '#http/shop/quotes/totals.ts'
-import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { getAmountToPay, hasFailedPayment, isResumable } from '#node/shop/orders/ledger/due.ts'
 import { findLatest } from '#node/shop/orders/ledger/events.ts'
 import { sumCardPayments, sumCards, isCardPurchase } from '#node/shop/orders/ledger/gift-cards.ts'
 import { hasHold, isInReview } from '#node/shop/orders/ledger/holds.ts'
-import { getLedger, isOpenStatus, isSale, isUnpaid } from '#node/shop/orders/ledger/ledger.ts'
-import { isByStaff } from '#node/shop/orders/ledger/lifecycle.ts'
+import { getLedger, isOpenStatus, isSale } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { hasParcel, isPickup, needsConsentToCancel } from '#node/shop/orders/shipments/fulfillment.ts'
 import { hasShipment } from '#node/shop/orders/shipments/shipments.ts'
 import { notFound } from '#util/errors.ts'
-import { omitUndefined } from '#util/id-schemas.ts'
 import { isGuest, parseOrderId } from '#util/ids.ts'
 import { openLinkedOrder, openOwnOrder, orderPath, withoutReferrer, type OrderAccess } from './access.ts'
 import {
   orderContact,
-  orderHistory,
-  shippingMethodText,
+  orderTimeline,
   staleNotice,
-  statusBadge,
   statusNotice,
   headline,
   orderContents,
 } from './components.ts'
+import { doubtText, ordersView } from './list.ts'
 import { lookupForm, lookupPages } from './lookup.ts'
+import { describeGoodsWait, findTrackingUrl, listUpcoming } from './progress.ts'
 
 /** Who is looking: the shopper with or without an account, or the holder of a link. */
 type Viewer = 'account' | 'guest' | 'link'
@@ -177,24 +169,55 @@ function isOpen({ status }: OrderRecord): boolean {
   return status === 'pending' || isOpenStatus(status)
 }
 
-/** Renders what the order's own shopper can do with it. */
-function actionsHtml(i18n: I18n, order: OrderRecord, isNew: boolean): Html {
-  const key = hiddenWithKey()
-  const again = buttonForm(`/orders/${order.id}/again`, i18n.t('order.again'), 'secondary', key)
+/**
+ * Renders what the visitor can do with an order: the `next` action, which is the page's only main button, and the
+ * `others`. A payment or a feature's task takes precedence, and has its button in its own card. Otherwise the next
+ * action is to track the parcel, and after that to order again.
+ */
+function actionsHtml(shop: AppContext, shown: ShopperOrder, tasks: readonly ShopperTasks[]) {
+  const { i18n, node } = shop
+  const { found, link, isConfirmation } = shown
+  const { order } = found
+  const mustPay =
+    getAmountToPay(order) > 0 && (node.payments.isAwaited(order) || awaitsOnlinePayment(shop, order))
+  const isBusy = mustPay || tasks.some(({ hasNextAction }) => hasNextAction)
+  const tracking = isBusy ? null : findTrackingUrl(shop, order)
+  const isOver = !isBusy && tracking === null && listUpcoming(shop, order).length === 0 && !isOpen(order)
+  const again =
+    link === null && order.number !== null && !isConfirmation
+      ? buttonForm(
+          `/orders/${order.id}/again`,
+          i18n.t('order.again'),
+          isOver ? '' : 'secondary',
+          hiddenWithKey(),
+        )
+      : ''
   const canCancel =
-    isOpen(order) && !isInReview(order) && !hasShipment(order) && !hasHold(order, 'cancellation-requested')
-  return html`${toolbar(order.number !== null && !isNew ? again : '', canCancel ? cancelForm(i18n, order) : '')}
-    <p class="toolbar no-print">
-      ${isNew && textLink('/', i18n.t('cart.look'))} ${textLink('/orders', i18n.t('order.all'))}
-    </p>`
+    link === null &&
+    isOpen(order) &&
+    !isInReview(order) &&
+    !hasShipment(order) &&
+    !hasHold(order, 'cancellation-requested')
+  return {
+    next: tracking === null ? (isOver ? again : '') : buttonLink(tracking, i18n.t('order.track')),
+    others: [
+      ...tasks.map(({ actions }) => actions),
+      isOver ? '' : again,
+      canCancel ? cancelForm(i18n, order) : '',
+    ],
+  }
 }
 
-/**
- * Returns a warning for an unpaid order that appears in an account only because it has the account's email
- * address. Somebody else may have placed it. Returns '' for any other order.
- */
-function doubtText(i18n: I18n, order: OrderRecord): string {
-  return order.isMatchedByEmail && !isByStaff(order) && isUnpaid(order) ? i18n.t('order.matchedByEmail') : ''
+/** Renders what other features add to an order's page. The holder of a payment link gets none of it. */
+async function renderSlots(shop: AppContext, shown: ShopperOrder) {
+  if (shown.link?.scope === 'payment') return { tasks: [] }
+  const [tasks, notices, documents, blocks] = await Promise.all([
+    Promise.all(shopperOrderTasks.list(shop).map(({ read }) => read(shop, shown))),
+    shopperOrderNotices.render(shop, shown),
+    shopperOrderDocuments.render(shop, shown),
+    shopperOrderBlocks.render(shop, shown),
+  ])
+  return { tasks, notices, documents, blocks }
 }
 
 /**
@@ -264,26 +287,19 @@ export async function orderView(visit: Visit, access: OrderAccess, message?: str
     !hasHold(order, 'withdrawn') &&
     !hasFailedPayment(order)
   const shown = { ...access, isConfirmation: isNew }
-  const [notices, documents, blocks] =
-    link?.scope === 'payment'
-      ? []
-      : await Promise.all(
-          [shopperOrderNotices, shopperOrderDocuments, shopperOrderBlocks].map(({ render }) =>
-            render(shop, shown),
-          ),
-        )
+  const { tasks, notices, documents, blocks } = await renderSlots(shop, shown)
+  const { next, others } = actionsHtml(shop, shown, tasks)
+  const wait = describeGoodsWait(shop, order)
   const doubt = doubtText(i18n, order)
 
   const head = isNew
     ? confirmation(shop, access, viewer, paying)
     : isDeclined || (isOpen(order) && hasFailedPayment(order) && getAmountToPay(order) > 0)
       ? paymentFailure(shop, access)
-      : html`${headline(shop, order)} ${restoredNotice(i18n, order, query)}
+      : html`${headline(shop, order)} ${wait && paragraph(wait)} ${restoredNotice(i18n, order, query)}
         ${paymentNotice(shop, order, access, paying > 0)}`
-  const actions =
-    link === null
-      ? actionsHtml(i18n, order, isNew)
-      : paragraph(textLink('/', i18n.t('cart.look')), 'no-print')
+  const back =
+    link === null && !isNew ? textLink('/orders', i18n.t('order.all')) : textLink('/', i18n.t('cart.look'))
   // Keep the message outside of the section, which is replaced whenever the page polls.
   const body = html`${alert(message ?? null)}
     <section
@@ -297,13 +313,15 @@ export async function orderView(visit: Visit, access: OrderAccess, message?: str
     >
       <div>
         ${staleNotice(i18n, found)} ${notCancelledNotice(i18n, order, query)} ${doubt && notice(doubt)}
-        ${head} ${notices}
+        ${head} ${tasks.map(({ cards }) => cards)} ${notices}
+        <div class="toolbar order-actions no-print">${next}${others}</div>
+        ${isNew ? '' : orderTimeline(i18n, order, listUpcoming(shop, order))}
       </div>
       <div class="order-contents">${orderContents(shop, order)}</div>
       <div>
         ${orderContact(i18n, order)}${orderFieldsHtml(shop, order)}
         ${owner && !order.isMatchedByEmail && (await saveAddressLink(shop, owner, order))} ${documents}
-        ${isNew ? '' : orderHistory(i18n, order)} ${blocks} ${actions}
+        ${blocks} ${paragraph(back, 'no-print')}
       </div>
     </section>`
   const title = number ?? i18n.t('order.title')
@@ -336,61 +354,6 @@ export const addressOfOrder = addressDefaults.fill({
     return found?.order.isMatchedByEmail ? undefined : found?.order.contact
   },
 })
-
-/**
- * Renders the remarks below an order's status in the shopper's order list, such as the payment deadline and
- * the shipping method. `others` are the remarks of other features.
- */
-function statusRemark(shop: AppContext, order: OrderRecord, others: readonly (string | undefined)[]): Html[] {
-  const { i18n } = shop
-  const deadline = shop.node.payments.listWays(order)[0]?.payBy
-  const due = getAmountToPay(order)
-  const texts = [
-    doubtText(i18n, order),
-    ...others,
-    order.awaitsReturn && i18n.t('order.awaitsReturn'),
-    order.exchangeFor && i18n.t('order.exchangeFor', { number: order.exchangeFor.number }),
-    // A deadline says by itself that the order waits for a payment. An exchange has none.
-    due > 0 && !deadline && shop.node.payments.isAwaited(order) && i18n.t('order.awaitsPayment'),
-    due > 0 &&
-      due !== getCurrent(order).total &&
-      i18n.labeled(i18n.t('pay.due'), i18n.money(due, order.currency)),
-    hasHold(order, 'withdrawn') && isSale(order.status) && i18n.t('withdraw.receiptTitle'),
-    hasFailedPayment(order) && getAmountToPay(order) > 0 && i18n.t('order.payment-failed'),
-    deadline && i18n.t('order.payBy', { time: i18n.time(deadline) }),
-    isSale(order.status) && shippingMethodText(i18n, order),
-  ]
-  return texts.filter((text): text is string => Boolean(text)).map((text) => html`<br />${smallText(text)}`)
-}
-
-async function ordersView({ shop, context }: Visit, { claims }: Shopper): Promise<View> {
-  const { i18n } = shop
-  const query = { user: claims.user, ...omitUndefined(readQuery(context, ordersQuery)) }
-  const found = await shop.node.orders.list({ ...query, includesMatchedByEmail: true })
-  // Leave out an attempt that the checkout has refused at once, because to the shopper it never was an order.
-  const orders = found.items.filter(({ status, isRefusedLate }) => status !== 'refused' || isRefusedLate)
-  const remarks = await Promise.all(shopperOrderRemarks.list(shop).map(({ read }) => read(shop, orders)))
-  const listRemarks = ({ id }: OrderRecord) => remarks.map((byOrder) => byOrder.get(id))
-  const rows = orders.map((order) => [
-    textLink(`/orders/${order.id}`, order.number ?? i18n.t('order.title')),
-    i18n.day(order.createdAt),
-    html`${statusBadge(i18n, order)}
-    ${order.isMatchedByEmail ? '' : payLink(shop, order)}${statusRemark(shop, order, listRemarks(order))}`,
-    order.lines.length === 0 ? '' : formatCurrentTotal(i18n, order),
-  ])
-  // Offer guests the order lookup, because orders that they placed on another device are not in this
-  // session's list.
-  const lookup = () =>
-    rows.length > 0 ? paragraph(textLink('/find-order', i18n.t('find.other'))) : lookupForm(shop)
-  const heads = (['number', 'day', 'status', 'total'] as const).map((name) => i18n.t(`orders.${name}`))
-  const body = html`<h1>${i18n.t('orders.title')}</h1>
-    ${staleNotice(i18n, found)}
-    ${rows.length === 0 ? paragraph(i18n.t('orders.none')) : table('amounts', heads, rows)}
-    ${nextPageLink('/orders', {}, found.next, i18n.t('catalog.next'))}
-    ${isGuest(claims.user) ? lookup() : await accountOrdersBlocks.render(shop, claims.user)}`
-  const aligned = rows.length === 0 && isGuest(claims.user) ? html`<div class="narrow">${body}</div>` : body
-  return { title: i18n.t('orders.title'), body: aligned, headers: staleHeaders(found) }
-}
 
 /** Renders the page for a visitor without a session: a login link and the form to look up a guest's order. */
 function anonymousView({ shop, context }: Visit, message: string | null = null): View {

@@ -13,7 +13,7 @@ test('the admin menu shows its top-level entries and the items of the current on
   const { app } = await startShop()
   const owner = await AdminClient.at(app)
   expect(await listLinks(owner, '/admin/withdrawals')).toEqual(
-    '/admin orders withdrawals products customers invoices shop checkout'.split(' '),
+    '/admin orders returns withdrawals products customers invoices shop checkout'.split(' '),
   )
   const { client } = await hire(app, 'Cat', 'catalog')
   const links = await listLinks(client, '/admin/checkout')
@@ -40,8 +40,8 @@ test('admin pages don’t wait for the menu’s counts, and concurrent requests 
     .toMatch(/data-href="\/admin\/orders"\s*>1</)
   reject(new SoukError('no-primary', 'there is no primary'))
   for (const { json } of await Promise.all(requests))
-    expect(json).toEqual({ '/admin/orders': '1', '/admin/withdrawals': '' })
-  expect(countOpen).toHaveBeenCalledTimes(1)
+    expect(json).toEqual({ '/admin/orders': '1', '/admin/returns': '', '/admin/withdrawals': '' })
+  expect(countOpen.mock.calls).toEqual([['return'], ['statement']])
 })
 
 test('the admin search finds customers only for the roles that may read them', async () => {

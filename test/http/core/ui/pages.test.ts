@@ -116,9 +116,13 @@ describe('storefront', () => {
     const made = await post('/register', 'email=ada%40example.org&password=correct+horse&key=k', '')
     const cookie = readCookie(made.headers)
     const shown = await fetchFrom(app, '/account', { headers: { ...browser, cookie } })
-    expect(shown.text).toMatch(
-      /ada@example.org[\s\S]*Change password[\s\S]*Log out everywhere[\s\S]*Delete my account/,
+    expect(shown.text).toMatch(/ada@example.org[^]*href="\/account\/security"/)
+    const open = async (path: string) =>
+      (await fetchFrom(app, path, { headers: { ...browser, cookie } })).text
+    expect(await open('/account/security')).toMatch(
+      /Change password[^]*Log out everywhere[^]*href="\/account\/delete"/,
     )
+    expect(await open('/account/delete')).toContain('Delete my account')
     const wrong = await post('/account/password', 'current=nope&password=battery+staple', cookie)
     expect(wrong.status).toBe(403)
     expect(wrong.text).toEqual(expect.stringContaining('current password is incorrect'))

@@ -55,7 +55,7 @@ describe('the checkout’s total', () => {
     await send()
     expect(read()).toMatch(/get in touch .*Total \$68\.90.* Shipping method Express · Delivery in 1 day/)
     await shopper.open('/orders')
-    expect(read()).toMatch(/Placed Waiting for your payment Express · Delivery in 1 day \$68\.90/)
+    expect(read()).toMatch(/Placed \$68\.90 Waiting for your payment .* Express · Delivery in 1 day/)
   })
 
   test('is shown again for review, and no order is submitted, if it has changed when the shopper orders', async () => {

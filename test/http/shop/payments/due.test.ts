@@ -301,7 +301,7 @@ describe('after abandoning an online payment', () => {
 test('the lookup finds an order however its number is typed, and its history begins with Placed', async () => {
   const { lookUp } = await start('bank-transfer')
   for (const number of ['S000001', '#1', '1', 'Order s-000001'])
-    expect(await lookUp(number)).toMatch(/<ol class="history">\s*<li>\s*Placed/)
+    expect(await lookUp(number)).toMatch(/<ol class="timeline plain-list">\s*<li>\s*Placed/)
   expect(await lookUp('first')).toContain('couldn’t find an order')
 })
 

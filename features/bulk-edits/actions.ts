@@ -4,18 +4,18 @@
  */
 
 import { randomUUID, hash } from 'node:crypto'
-import { setImmediate } from 'node:timers/promises'
 import { z } from '@hono/zod-openapi'
+import { uniqBy } from 'es-toolkit/array'
+import { isEqual } from 'es-toolkit/predicate'
 import { ImportTally, sendAll } from '#features/imports/batches.ts'
-import { checkCount } from '#features/imports/limits.ts'
 import { type ImportReport, importResponse } from '#features/imports/schemas.ts'
 import { regularPriceWarning } from '#features/imports/warnings.ts'
 import type { AppContext } from '#http/core/context.ts'
-import { listLimitMax } from '#http/core/limits.ts'
 import { priceBody } from '#http/core/routes/money.ts'
 import { requireVersion } from '#http/core/routes/versions.ts'
-import { toProductQuery, parseProducts } from '#http/shop/catalog/actions.ts'
+import { listMatchingHandles } from '#http/shop/catalog/filter.ts'
 import {
+  tagsField,
   attributeField,
   handleField,
   filterText,
@@ -26,8 +26,9 @@ import {
 } from '#http/shop/catalog/schemas.ts'
 import { addTax, findAddedRate, needsPriorPrice, removeTax } from '#http/shop/catalog/shown-prices.ts'
 import { setAttributes } from '#node/shop/catalog/attributes.ts'
-import { productStatusSchema, type Product, type ProductChange } from '#node/shop/catalog/product.ts'
+import { tagsMax, productStatusSchema, type Product, type ProductPatch } from '#node/shop/catalog/product.ts'
 import {
+  deliveryFields,
   describeVariant,
   findFormerPrice,
   shippingClassIdSchema,
@@ -36,9 +37,13 @@ import {
 } from '#node/shop/catalog/variant.ts'
 import { getAmountStep } from '#util/currencies.ts'
 import { invalidField } from '#util/field-errors.ts'
-import type { Handle } from '#util/ids.ts'
 import { isMessage, withValues, type Message } from '#util/message.ts'
 import { priceAmountMax, type Money } from '#util/money.ts'
+import { changeCollection } from './collections.ts'
+import { deleteProducts } from './deletion.ts'
+import { readTargets, type BulkRun } from './selection.ts'
+
+const differenceSchema = importResponse.shape.diff.unwrap().element
 
 /** The response schema of a bulk edit. */
 export const bulkResponse = importResponse
@@ -47,12 +52,17 @@ export const bulkResponse = importResponse
     updated: true,
     unchanged: true,
     catalogVersion: true,
-    diff: true,
     warnings: true,
     variantsUntaxed: true,
   })
   .extend({
     matched: z.int().describe('Products that match the filter or the handles'),
+    deleted: z.int().optional().describe('Only for the kind `delete`'),
+    madeFree: z.int().optional().describe('Products in which a price becomes zero. Absent if there are none'),
+    diff: z
+      .array(differenceSchema.extend({ change: z.enum(['created', 'updated', 'deleted']) }))
+      .optional()
+      .describe('For a dry run: the changes to the first 1,000 products'),
     rejected: z.array(z.object({ handle: z.string(), reason: z.string() })),
   })
   .openapi('BulkAnswer')
@@ -66,6 +76,7 @@ const percent = z
   .min(-100)
   .max(1_000)
   .refine((value) => Math.abs(value * 100 - Math.round(value * 100)) < 1e-6, 'at most two decimal places')
+const nameOrNone = filterName.unwrap().trim().describe('An empty text removes it')
 const signedAmount = z.int().min(-priceAmountMax).max(priceAmountMax)
 
 /** The request body of a bulk change: which products (handles or a filter), and what to change. */
@@ -90,6 +101,19 @@ export const bulkBody = z
       attributeField
         .extend({ kind: z.literal('attribute') })
         .describe('Replaces the values of one attribute. Without values, the attribute is removed'),
+      z
+        .strictObject({ kind: z.enum(['tags-add', 'tags-remove']), tags: tagsField.min(1) })
+        .describe('Keeps the other tags. Tags that differ only in case count as one'),
+      z.strictObject({ kind: z.literal('category'), category: nameOrNone }),
+      z.strictObject({ kind: z.literal('vendor'), vendor: nameOrNone }),
+      z
+        .strictObject({
+          kind: z.enum(['collection-add', 'collection-remove']),
+          collection: z.string().min(1).max(255),
+        })
+        .describe('`collection` is the handle of a collection of chosen products'),
+      z.strictObject({ kind: z.literal('release-date'), releaseDate: deliveryFields.releaseDate.nullable() }),
+      z.strictObject({ kind: z.literal('delete') }),
       z.strictObject({ kind: z.literal('tax-class'), taxClass: taxClassField }),
       z.strictObject({ kind: z.literal('shipping-class'), shippingClass: shippingClassIdSchema.nullable() }),
       z.strictObject({ kind: z.literal('taxable'), taxable: z.boolean() }),
@@ -125,13 +149,14 @@ export const bulkBody = z
         .describe('Restores the regular price, and clears the compare-at price'),
       z.strictObject({ kind: z.literal('sale-cancel') }).describe('Cancels the scheduled sale'),
     ]),
+    skipsFree: z.boolean().optional().describe('Skips the products in which a price would become zero'),
     catalogVersion: z
       .int()
       .min(0)
       .optional()
       .describe(
         'The catalog version that you reviewed. Products changed since then are skipped. ' +
-          'Required for price changes, except in a dry run',
+          'Required for price changes and for `delete`, except in a dry run',
       ),
   })
   .refine(
@@ -140,11 +165,15 @@ export const bulkBody = z
   )
   .openapi('BulkChange')
 type BulkBody = z.output<typeof bulkBody>
-type VariantChange = Exclude<BulkBody['change'], { kind: 'status' | 'attribute' }>
+/** What a bulk change does to each product. */
+export type BulkChange = BulkBody['change']
+/** A change of the products' own fields, or of their variants. */
+type FieldChange = Exclude<BulkChange, { kind: 'delete' } | { collection: string }>
+type VariantChange = Exclude<
+  FieldChange,
+  { kind: 'status' | 'attribute' | 'category' | 'vendor' } | { tags: string[] }
+>
 type PriceChange = Extract<VariantChange, { kind: `price-${string}` }>
-
-/** The most products that a bulk change processes before it yields to the event loop. */
-const productsPerSlice = 50
 
 /** Returns the changed price in minor units, rounding percentages half up, or null if it is out of range. */
 export function applyPriceChange(amount: number, change: PriceChange): number | null {
@@ -210,6 +239,7 @@ function findInheritedEnd(
 function changeVariant(shop: AppContext, variant: Variant, change: VariantChange) {
   if (change.kind === 'tax-class') return { taxClass: change.taxClass }
   if (change.kind === 'shipping-class') return { shippingClass: change.shippingClass }
+  if (change.kind === 'release-date') return { releaseDate: change.releaseDate }
   if (change.kind === 'taxable') return { taxable: change.taxable }
   const { price } = variant
   const regular = findFormerPrice(variant) ?? price
@@ -254,31 +284,39 @@ function changePrices(variant: Variant, change: PriceChange): VariantPatch | nul
 /**
  * Returns whether a change gives a new price to a variant that stays on sale, and leaves its regular price.
  */
-function setsSalePrice({ variants }: Product, change: BulkBody['change']): boolean {
+function setsSalePrice({ variants }: Product, change: BulkChange): boolean {
   return (
     change.kind === 'price-set' &&
     variants.some((variant) => change.amount < (findFormerPrice(variant)?.amount ?? 0))
   )
 }
 
-/** Returns the change for one product, or the reason for skipping it. */
-function toProductChange(
+/** Returns a product's tags after a change. A tag that it has in another case keeps its spelling. */
+function changeTags({ tags }: Product, change: Extract<BulkChange, { tags: string[] }>): string[] {
+  const fold = (tag: string): string => tag.normalize().toLowerCase()
+  const named = new Set(change.tags.map(fold))
+  if (change.kind === 'tags-remove') return tags.filter((tag) => !named.has(fold(tag)))
+  const own = new Set(tags.map(fold))
+  return [...tags, ...uniqBy(change.tags, fold).filter((tag) => !own.has(fold(tag)))]
+}
+
+/** Returns the fields that `change` sets on a product, or the reason for skipping the product. */
+function toPatch(
   shop: AppContext,
-  product: Product | null,
-  seen: number,
-  change: BulkBody['change'],
-): ProductChange | Message {
-  if (product === null) return 'there is no such product'
-  const { handle, catalogVersion: ifMatch } = product
-  if (ifMatch > seen) return withValues('it was changed in catalog version {version}', { version: ifMatch })
-  if (change.kind === 'status') return { op: 'merge', handle, fields: { status: change.status }, ifMatch }
+  product: Product,
+  change: FieldChange,
+): { fields: ProductPatch } | Message {
+  if (change.kind === 'status') return { fields: { status: change.status } }
+  if (change.kind === 'category') return { fields: { category: change.category } }
+  if (change.kind === 'vendor') return { fields: { vendor: change.vendor } }
   if (change.kind === 'attribute')
-    return {
-      op: 'merge',
-      handle,
-      fields: { attributes: setAttributes(product.attributes, [change]) },
-      ifMatch,
-    }
+    return { fields: { attributes: setAttributes(product.attributes, [change]) } }
+  if ('tags' in change) {
+    const tags = changeTags(product, change)
+    return tags.length > tagsMax
+      ? withValues('it would have more than {count} tags', { count: tagsMax })
+      : { fields: { tags } }
+  }
   const variants = []
   for (const variant of product.variants) {
     const changed = changeVariant(shop, variant, change)
@@ -288,27 +326,58 @@ function toProductChange(
       })
     variants.push({ id: variant.id, sku: variant.sku, ...changed })
   }
-  return { op: 'merge', handle, fields: { variants }, ifMatch }
+  return { fields: { variants } }
 }
 
-/**
- * Returns the handles of all products to change. They are collected before any product is changed, because a
- * change could move products between the pages of the list that is being read.
- */
-async function matchedHandles(shop: AppContext, { handles: listed, filter = {} }: BulkBody) {
-  if (listed !== undefined) return [...new Set(listed)]
-  const handles = new Set<Handle>()
-  let cursor: string | undefined
-  do {
-    await shop.node.search.preparingLists(filter.q)
-    const query = toProductQuery({ ...filter, sort: 'title', limit: listLimitMax, cursor }, filter.status)
-    const page = shop.node.search.products(query)
-    for (const { handle } of parseProducts(page)) handles.add(handle)
-    checkCount(handles.size, 'one request changes at most {count} products')
-    cursor = page.next ?? undefined
-    await setImmediate()
-  } while (cursor !== undefined)
-  return [...handles]
+function changesPrices({ kind }: BulkChange): boolean {
+  return kind.startsWith('price-') || kind.startsWith('sale-')
+}
+
+/** Returns whether a product has all the values of a patch, whose variants are in the product's order. */
+function hasValues(product: Product, { variants = [], ...fields }: ProductPatch): boolean {
+  const has = (stored: Record<string, unknown>, wanted: object): boolean =>
+    Object.entries(wanted).every(([name, value]) => isEqual(stored[name] ?? null, value))
+  return has(product, fields) && variants.every((patch, at) => has(product.variants[at]!, patch))
+}
+
+/** Returns whether a patch lowers a current or a scheduled price to zero. */
+function makesFree(product: Product, { variants = [] }: ProductPatch): boolean {
+  return variants.some(({ price, scheduledSale }, at) => {
+    const before = product.variants[at]!
+    return (
+      (price?.amount === 0 && before.price.amount > 0) ||
+      (scheduledSale?.price.amount === 0 && before.scheduledSale?.price.amount !== 0)
+    )
+  })
+}
+
+/** Changes the fields of the products, and returns in how many a price becomes zero. */
+async function changeFields(run: BulkRun, change: FieldChange, skipsFree: boolean): Promise<number> {
+  const { shop, tally } = run
+  // A price does not tell whether it was already lowered.
+  const isDone = (product: Product | null): boolean => {
+    if (product === null || product.catalogVersion <= run.seen || changesPrices(change)) return false
+    const patch = toPatch(shop, product, change)
+    return !isMessage(patch) && hasValues(product, patch.fields)
+  }
+  let madeFree = 0
+  async function* lines(): AsyncGenerator<string> {
+    for await (const { product, line } of readTargets(run, isDone)) {
+      const { handle, catalogVersion: ifMatch } = product
+      const patch = toPatch(shop, product, change)
+      const isFree = !isMessage(patch) && makesFree(product, patch.fields)
+      if (isMessage(patch)) tally.reject({ line, reason: patch })
+      else if (isFree && skipsFree) tally.reject({ line, reason: 'a price would become zero' })
+      else {
+        madeFree += Number(isFree)
+        if (setsSalePrice(product, change))
+          tally.warnings.add('assumption', regularPriceWarning, { handle, line })
+        yield JSON.stringify({ line, change: { op: 'merge', handle, ...patch, ifMatch } })
+      }
+    }
+  }
+  await sendAll(run, lines())
+  return madeFree
 }
 
 /**
@@ -316,7 +385,7 @@ async function matchedHandles(shop: AppContext, { handles: listed, filter = {} }
  * @throws `invalid-request` if the sale ends in the past or before its start, or its price ending is too
  * large for the currency
  */
-function checkSale({ node }: AppContext, change: BulkBody['change']): void {
+function checkSale({ node }: AppContext, change: BulkChange): void {
   if (change.kind !== 'sale-start') return
   const { startsAt = '', endsAt, priceEnding = 0 } = change
   if (endsAt && endsAt <= startsAt) throw invalidField('change.endsAt', 'must be after the start')
@@ -329,7 +398,7 @@ function checkSale({ node }: AppContext, change: BulkBody['change']): void {
 
 /**
  * Applies or previews a bulk change.
- * @throws `invalid-request` for a price change without `catalogVersion`, `behind`, `too-large`, or what a
+ * @throws `invalid-request` for a price change or a deletion without `catalogVersion`, `behind`, `too-large`, or what a
  * catalog change throws
  */
 export async function applyBulkChange(
@@ -338,8 +407,11 @@ export async function applyBulkChange(
   options: { dryRun: boolean; key: string | undefined; by: string },
 ): Promise<BulkReport> {
   const { change, catalogVersion: seen = shop.node.catalog.version() } = body
-  const changesPrices = change.kind.startsWith('price-') || change.kind.startsWith('sale-')
-  if (body.catalogVersion === undefined && changesPrices && !options.dryRun)
+  if (
+    body.catalogVersion === undefined &&
+    (changesPrices(change) || change.kind === 'delete') &&
+    !options.dryRun
+  )
     throw invalidField(
       'catalogVersion',
       'missing',
@@ -347,27 +419,25 @@ export async function applyBulkChange(
     )
   checkSale(shop, change)
   await requireVersion(shop, seen)
-  const handles = await matchedHandles(shop, body)
+  // Collect the handles first, because a change could move products between the pages of the filtered list.
+  const handles = body.handles
+    ? [...new Set(body.handles)]
+    : await listMatchingHandles(shop, body.filter ?? {})
   const tally = new ImportTally(seen, needsPriorPrice(shop.node))
-  const lines = async function* (): AsyncGenerator<string> {
-    // A skipped product gets no batch, after which `sendAll` would yield, but reading it can take 20 ms.
-    const slice = shop.node.createTimeSlice(productsPerSlice)
-    for (const [line, handle] of handles.entries()) {
-      await slice.step()
-      const product = shop.node.catalog.product(handle)
-      const changed = toProductChange(shop, product, seen, change)
-      if (product !== null && !isMessage(changed) && setsSalePrice(product, change))
-        tally.warnings.add('assumption', regularPriceWarning, { handle, line })
-      if (isMessage(changed)) tally.reject({ line, reason: changed })
-      else yield JSON.stringify({ line, change: changed })
-    }
-  }
   const keyHash = hash('sha256', JSON.stringify([options.key ?? randomUUID(), body]))
-  await sendAll({ ...options, shop, tally, keyHash }, lines())
+  const run = { ...options, shop, tally, keyHash, handles, seen }
+  const counts: Pick<BulkReport, 'deleted' | 'madeFree'> = {}
+  if (change.kind === 'delete') counts.deleted = await deleteProducts(run)
+  else if ('collection' in change)
+    await changeCollection(run, change.collection, change.kind === 'collection-add')
+  else counts.madeFree = (await changeFields(run, change, body.skipsFree === true)) || undefined
   const report = tally.toReport(options.dryRun)
+  const diff = report.diff?.map((one) =>
+    change.kind === 'delete' ? { ...one, change: 'deleted' as const } : one,
+  )
   const rejected = report.rejected.map(({ line, reason }) => ({ handle: handles[line] ?? '', reason }))
   // A preview returns the catalog version on which it is based. To apply the change, the client sends that
   // version back.
   const catalogVersion = options.dryRun ? seen : report.catalogVersion
-  return { ...report, catalogVersion, matched: handles.length, rejected }
+  return { ...report, ...counts, diff, catalogVersion, matched: handles.length, rejected }
 }

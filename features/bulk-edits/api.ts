@@ -8,7 +8,7 @@ import { bulkResponse, bulkBody, applyBulkChange } from './actions.ts'
 /** The endpoint that changes many products. */
 export const bulkRoutes = [
   administrator('catalog:write').post('/api/admin/products/bulk', {
-    summary: 'Change the status, prices or tax of many products. With `dryRun=true`, preview the changes',
+    summary: 'Change or delete many products. With `dryRun=true`, preview the changes',
     query: dryRunQuery,
     headers: changeHeaders,
     body: bulkBody,

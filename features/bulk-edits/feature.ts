@@ -1,11 +1,12 @@
 import { importsFeature } from '#features/imports/feature.ts'
 import { defineFeature } from '#http/core/feature.ts'
 import { catalogFeature } from '#http/shop/catalog/feature.ts'
-import { bulkPages, bulkForm } from './admin.ts'
+import { bulkPages } from './admin.ts'
 import { bulkRoutes } from './api.ts'
+import { bulkForm } from './bar.ts'
 
 /**
- * The feature that changes the status, prices or tax of many products at once. It commits the changes in
+ * The feature that changes or deletes many products at once. It commits the changes in
  * batches, using the same code as a catalog import.
  */
 export const bulkEditsFeature = defineFeature({

@@ -3,7 +3,6 @@ import type { Context } from 'hono'
 import { workbookType } from '#http/core/csv/choices.ts'
 import { importSizeBytesMax } from '#http/core/csv/limits.ts'
 import { administrator, textResponse } from '#http/core/routes/endpoint.ts'
-import { partQuery } from '#http/core/routes/importable.ts'
 import {
   idempotencyKey,
   pathParameter,
@@ -11,10 +10,10 @@ import {
   requireType,
   streamUpload,
 } from '#http/core/routes/input.ts'
-import { changeHeaders, exportQuery } from '#http/core/routes/request-schemas.ts'
+import { changeHeaders } from '#http/core/routes/request-schemas.ts'
 import { createListSchema } from '#http/core/routes/response-schemas.ts'
 import { eventStreamResponse, streamEndpoint } from '#http/core/routes/streams.ts'
-import { exportCatalog } from './catalog-export.ts'
+import { catalogExportQuery, exportCatalog } from './catalog-export.ts'
 import { receiveImport } from './import.ts'
 import { getImportJobs } from './jobs.ts'
 import {
@@ -113,10 +112,10 @@ export const importRoutes = [
     },
   }),
   administrator('catalog:read').get('/api/admin/export', {
-    summary: 'Export the catalog',
-    query: exportQuery.extend(partQuery.shape),
+    summary: 'Export the catalog, or the products that match a filter',
+    query: catalogExportQuery,
     problems: ['conflict'],
-    response: textResponse('text/csv', 'application/jsonl'),
-    handler: (request) => exportCatalog(request, request.query.format),
+    response: textResponse('text/csv', 'application/jsonl', workbookType),
+    handler: (request) => exportCatalog(request, request.query),
   }),
 ]

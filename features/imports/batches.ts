@@ -31,7 +31,7 @@ export const importBatchProductsMax = 100
 /** The size limit of one batch of imported products, which is committed as one log entry. */
 const importBatchSizeBytesMax = 128 * 1024
 /** The size limit of the stored products that one batch changes. Even a small change rewrites its product. */
-const rewrittenSizeBytesMax = 1024 * 1024
+export const rewrittenSizeBytesMax = 1024 * 1024
 /**
  * How many batches of an import are in flight: one commits while another is applied. More would delay
  * shoppers' requests without speeding up the import.

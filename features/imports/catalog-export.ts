@@ -1,10 +1,14 @@
 import { setImmediate } from 'node:timers/promises'
+import { z } from '@hono/zod-openapi'
 import type { AppContext } from '#http/core/context.ts'
+import { workbookType } from '#http/core/csv/choices.ts'
 import { importProductsMax, importSizeBytesMax } from '#http/core/csv/limits.ts'
+import { toWorkbook } from '#http/core/csv/write-workbook.ts'
 import type { AdminVisit } from '#http/core/routes/admin-page.ts'
-import { sendImportable } from '#http/core/routes/importable.ts'
+import { partQuery, sendImportable } from '#http/core/routes/importable.ts'
 import { staleHeaders } from '#http/core/routes/response-schemas.ts'
-import type { ExportPart, FileFormat } from '#http/core/routes/responses.ts'
+import { toChunks, type ExportPart, type FileFormat } from '#http/core/routes/responses.ts'
+import { listMatchingHandles, productFilterQuery } from '#http/shop/catalog/filter.ts'
 import { toApiProduct, toAudience } from '#http/shop/catalog/serializers.ts'
 import type { NodeApi } from '#node/api.ts'
 import { parseProduct } from '#node/shop/catalog/canonical.ts'
@@ -12,8 +16,9 @@ import type { Audience } from '#node/shop/catalog/fields.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { batches } from '#util/batches.ts'
 import { conflict, rethrowUnless } from '#util/errors.ts'
-import type { VariantId } from '#util/ids.ts'
-import { formatCsvHeader, formatCsvProduct, type CsvLayout } from './csv/export.ts'
+import { invalidField } from '#util/field-errors.ts'
+import type { Handle, VariantId } from '#util/ids.ts'
+import { getColumnKind, formatCsvHeader, formatCsvProduct, type CsvLayout } from './csv/export.ts'
 import { formatExportedStock, type ExportedStock } from './exported-stock.ts'
 import { formatExportedValues } from './exported-values.ts'
 import { optionColumnsMin } from './formats/shopify-columns.ts'
@@ -45,9 +50,21 @@ async function readTracking(node: NodeApi): Promise<Tracking> {
   }
 }
 
-/** Yields the stored JSON of all products in batches, and lets the event loop turn between them. */
-async function* readBatches(node: NodeApi): AsyncGenerator<string[]> {
-  for (const texts of batches(node.catalog.allProductJson(), perTick, ({ length }) => length)) {
+/** Yields the JSON of the products with these `handles`, except for those that were deleted meanwhile. */
+function* readProducts({ catalog }: NodeApi, handles: readonly Handle[]): Iterable<string> {
+  for (const handle of handles) {
+    const product = catalog.product(handle)
+    if (product !== null) yield JSON.stringify(product)
+  }
+}
+
+/** The handles of the products to export, or null for all products. */
+type Selection = readonly Handle[] | null
+
+/** Yields the JSON of the products in batches, and lets the event loop turn between them. */
+async function* readBatches(node: NodeApi, selection: Selection): AsyncGenerator<string[]> {
+  const all = selection === null ? node.catalog.allProductJson() : readProducts(node, selection)
+  for (const texts of batches(all, perTick, ({ length }) => length)) {
     yield texts
     await setImmediate()
   }
@@ -85,12 +102,12 @@ function formatJsonLine(shop: AppContext, product: Product, levels: Levels, audi
  * file.
  * @throws `conflict` if the attributes need more columns or cells than an import can read
  */
-async function survey(node: NodeApi, format: FileFormat) {
+async function survey(node: NodeApi, selection: Selection, format: FileFormat) {
   let options = optionColumnsMin
   let rowsCount = 0
   let sizeBytes = 0
   const attributes = new Map<string, number>()
-  for await (const texts of readBatches(node)) {
+  for await (const texts of readBatches(node, selection)) {
     for (const text of texts) {
       const product = parseProduct(text)
       const rows = Math.max(product.variants.length, product.images.length)
@@ -113,6 +130,7 @@ async function survey(node: NodeApi, format: FileFormat) {
 /** Yields the parts of the file. JSON Lines needs only the audience of the `layout`. */
 async function* exportChunks(
   shop: AppContext,
+  selection: Selection,
   format: FileFormat,
   layout: CsvLayout,
   tracking: Tracking,
@@ -120,7 +138,7 @@ async function* exportChunks(
   const { node } = shop
   const { digits } = node.catalog.currency()
   if (format === 'csv') yield formatCsvHeader(layout)
-  for await (const texts of readBatches(node)) {
+  for await (const texts of readBatches(node, selection)) {
     const products = texts.map((text) => parseProduct(text))
     const levels = await readLevels(node, products, tracking)
     for (const product of products)
@@ -134,22 +152,38 @@ async function* exportChunks(
   }
 }
 
+/** The query of the export. */
+export const catalogExportQuery = productFilterQuery.extend({
+  format: z
+    .enum(['csv', 'jsonl', 'xlsx'])
+    .default('csv')
+    .describe('`xlsx` is a workbook with the columns of the CSV file'),
+  ...partQuery.shape,
+})
+
 /**
- * Streams the whole catalog as a CSV or JSON Lines download. If no quorum of voters responds, the export
- * omits the stock levels, and its headers mark it as stale.
- * @throws `conflict` if the catalog does not fit into a CSV file, or into one import
+ * Sends the products that match a filter as CSV, as JSON Lines or as a workbook. If no quorum of voters
+ * responds, the export omits the stock levels, and its headers mark it as stale.
+ * @throws `conflict` if the products don't fit into the format, or into one import
  */
-export async function exportCatalog(visit: AdminVisit, format: FileFormat): Promise<Response> {
-  const { node } = visit.shop
+export async function exportCatalog(
+  visit: AdminVisit,
+  { format: wanted, part, ...filter }: z.output<typeof catalogExportQuery>,
+): Promise<Response> {
+  const { shop, context } = visit
+  const { node, responses } = shop
+  if (wanted === 'xlsx' && part !== undefined) throw invalidField('part', 'a workbook has no parts')
+  const format = wanted === 'xlsx' ? 'csv' : wanted
+  const isFiltered = Object.values(filter).some((value) => value !== undefined)
+  const selection = isFiltered ? (await listMatchingHandles(shop, filter)).sort() : null
+  const stem = isFiltered ? 'catalog-filtered' : 'catalog'
   const tracking = await readTracking(node)
   const headers = staleHeaders({ stale: tracking === 'unknown' })
-  const { isSmall, ...columns } = await survey(node, format)
-  const read = () =>
-    exportChunks(
-      visit.shop,
-      format,
-      { ...columns, cluster: node.clusterId(), audience: toAudience(visit.staff) },
-      tracking,
-    )
-  return await sendImportable(visit, { stem: 'catalog', format, read, isSmall, headers })
+  const { isSmall, ...columns } = await survey(node, selection, format)
+  const layout = { ...columns, cluster: node.clusterId(), audience: toAudience(visit.staff) }
+  const read = () => exportChunks(shop, selection, format, layout, tracking)
+  if (wanted !== 'xlsx') return await sendImportable(visit, { stem, format, read, isSmall, headers })
+  const csv = toChunks(responses.formatParts(`${stem}.csv`, read()))
+  const chunks = await toWorkbook(csv, 'Products', getColumnKind)
+  return responses.download(context, `${stem}.xlsx`, chunks, { 'Content-Type': workbookType, ...headers })
 }

@@ -1,6 +1,6 @@
 import { html, raw } from 'hono/html'
 import { z } from 'zod'
-import { exportCatalog } from '#features/imports/catalog-export.ts'
+import { catalogExportQuery, exportCatalog } from '#features/imports/catalog-export.ts'
 import { receiveImport } from '#features/imports/import.ts'
 import { getImportJobs } from '#features/imports/jobs.ts'
 import { importFormSizeBytesMax } from '#features/imports/limits.ts'
@@ -13,7 +13,7 @@ import type { AppContext } from '#http/core/context.ts'
 import { adminPage } from '#http/core/routes/admin-page.ts'
 import { check, pathParameter, readQuery } from '#http/core/routes/input.ts'
 import { readForm, readMultipart, seeOther } from '#http/core/routes/page.ts'
-import { exportQuery, keyField } from '#http/core/routes/request-schemas.ts'
+import { keyField } from '#http/core/routes/request-schemas.ts'
 import { fileTypes } from '#http/core/routes/responses.ts'
 import { breadcrumb, relativeTime, toSentence } from '#http/core/ui/admin-components.ts'
 import { pageHead, headedView } from '#http/core/ui/admin-lists.ts'
@@ -338,6 +338,6 @@ export const importPages = [
     })
   }),
   adminPage('catalog:read').get('/admin/export', (visit) =>
-    exportCatalog(visit, readQuery(visit.context, exportQuery).format),
+    exportCatalog(visit, readQuery(visit.context, catalogExportQuery)),
   ),
 ]

@@ -8,6 +8,7 @@ import { translateMessage } from '#http/core/ui/i18n/errors.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { changeHtml } from '#http/shop/catalog/admin/changes.ts'
 import { productLink } from '#http/shop/catalog/paths.ts'
+import type { CatalogHistoryEntry } from '#node/shop/catalog/product.ts'
 
 /** The most rows that a preview table shows. The API returns more. */
 export const previewRowsMax = 500
@@ -17,13 +18,18 @@ export function titledTable(title: string, name: string, heads: Cells, rows: rea
   return rows.length === 0 ? [] : [html`<h2>${title}</h2>`, table(name, heads, rows)]
 }
 
+type Difference = Pick<CatalogHistoryEntry, 'change' | 'fields'> & { handle: string; title: string }
+
 /** Renders the per-product diff of a dry run of an import or a bulk change. */
-export function differenceTable({ i18n }: AppContext, { diff = [] }: Pick<ImportReport, 'diff'>): Html {
+export function differenceTable(
+  { i18n }: AppContext,
+  { diff = [] }: { readonly diff?: readonly Difference[] | undefined },
+): Html {
   const rows = diff.slice(0, previewRowsMax).map((one) => {
     const { handle, change, title } = one
     return [
       withDetail(change === 'created' ? title : productLink(handle, title), handle),
-      changeHtml(i18n, one),
+      change === 'deleted' ? t('Will be deleted') : changeHtml(i18n, one),
     ]
   })
   const limitNote = t('Showing the first {count}. Use the API to see more.', { count: previewRowsMax })

@@ -8,6 +8,7 @@ import {
   type ShopifyField,
 } from '#features/imports/formats/shopify-columns.ts'
 import { escapeText } from '#http/core/csv/cells.ts'
+import type { ColumnKind } from '#http/core/csv/write-workbook.ts'
 import { slugify } from '#http/core/ui/format.ts'
 import { formatPrice } from '#http/core/ui/i18n/price.ts'
 import { mayLackZero, readBarcode } from '#http/core/values/codes.ts'
@@ -88,6 +89,24 @@ export function formatCsvHeader(layout: CsvLayout): string {
     return `${quoteCell(escapeText(`${name} (product.metafields.souk.${key})`))},`
   })
   return `\uFEFF${formatLine(listFields(layout), titles, options.flat(), attributes.join(''))}`
+}
+
+const numberFields = [
+  'price',
+  'compareAtPrice',
+  'cost',
+  'salePrice',
+  'grams',
+  'quantity',
+  'imagePosition',
+] as const
+const codeFields = ['sku', 'barcode', 'customsCode'] as const
+
+/** Returns how a workbook stores the column with this title. */
+export function getColumnKind(title: string): ColumnKind | undefined {
+  const hasTitle = (field: ShopifyField): boolean => shopifyTitles[field][0] === title
+  if (numberFields.some(hasTitle)) return 'number'
+  return codeFields.some(hasTitle) ? 'code' : undefined
 }
 
 function formatBoolean(value: boolean): string {

@@ -187,7 +187,7 @@ export const variantPatchBody = z.strictObject({
 export type VariantBody = z.output<typeof variantPatchBody>
 const variantBody = variantPatchBody.extend({ options: z.record(name, name).default({}), price: priceBody })
 /** A product's tags. A tag cannot contain a comma, because the CSV format separates tags by commas. */
-const tagsField = z.array(name.regex(/^[^,]*$/, 'a tag has no comma')).max(250)
+export const tagsField = z.array(name.regex(/^[^,]*$/, 'a tag has no comma')).max(250)
 const imagesField = z
   .array(
     z.strictObject({

@@ -23,6 +23,8 @@ import {
 export const catalogChangeSizeBytesMax = 3 * 1024 * 1024
 /** Maximum products in one catalog change. Applying that many blocks the event loop for about 20 ms. */
 export const catalogChangeItemsMax = 200
+/** Maximum tags of a product. */
+export const tagsMax = 250
 /** Maximum length of a product's description. */
 export const descriptionLengthMax = 100_000
 /**
@@ -50,7 +52,7 @@ export const productFieldsSchema = z.object({
   description: text().max(descriptionLengthMax),
   vendor: text().max(255),
   category: text().max(255),
-  tags: z.array(text().trim().min(1).max(255)).max(250),
+  tags: z.array(text().trim().min(1).max(255)).max(tagsMax),
   images: z
     .array(
       z.object({ src: text().max(2_000), alt: text().max(500), focalPoint: focalPointSchema.optional() }),

@@ -2,7 +2,7 @@ import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { asAdmin, fetchFrom, openShop, startShop, type TestNode, type Json } from '#test/fixtures/shop.ts'
 import { cases } from '#test/harness/settings.ts'
-import { withoutNotes } from './importing-shop.ts'
+import { exportWorkbook, importWorkbook, withoutNotes } from './importing-shop.ts'
 
 const currencies = ['USD', 'JPY', 'BHD']
 const word = fc
@@ -10,6 +10,7 @@ const word = fc
     fc.string({ unit: 'grapheme', minLength: 1, maxLength: 12 }),
     fc.stringMatching(/^['=@+0-9a-]{1,3}$/),
     fc.constantFrom('1/2', '10.0', '95%', 'true', 'May 5', "'1/2", '0,5 l', '"a"', '"a", b'),
+    fc.constantFrom('_x0041_', '#N/A', '4-Mar', '00982', '4006381333931', '4.1E+12', '\uFFFF'),
   )
   .map((text) => text.replaceAll('\0', '').trim() || 'x')
 const free = fc
@@ -106,8 +107,15 @@ test('importing an export reproduces the catalog in an empty shop, and changes n
       fc.array(shape, { minLength: 1, maxLength: 16 }),
       fc.constantFrom(...currencies),
       async (shapes, currency) => {
-        const shops = await Promise.all([1, 2, 3].map((seed) => openShop({ seed, nodeConfig: { currency } })))
-        const [source, target, third] = shops.map(({ app }) => app) as [TestNode, TestNode, TestNode]
+        const shops = await Promise.all(
+          [1, 2, 3, 4].map((seed) => openShop({ seed, nodeConfig: { currency } })),
+        )
+        const [source, target, third, fourth] = shops.map(({ app }) => app) as [
+          TestNode,
+          TestNode,
+          TestNode,
+          TestNode,
+        ]
         const products = shapes.map((one, index) => ({
           handle: `p${index}`,
           ...buildProduct(one, currency),
@@ -122,6 +130,10 @@ test('importing an export reproduces the catalog in an empty shop, and changes n
         expect(unstamped(await exported(target))).toBe(unstamped(file))
         expect(unstamped(await exported(target, 'jsonl'))).toBe(unstamped(await exported(source, 'jsonl')))
         expect(await load(source, file)).toMatchObject(unchanged)
+        const workbook = await exportWorkbook(source)
+        expect(await importWorkbook(fourth, workbook)).toMatchObject(created)
+        expect(unstamped(await exported(fourth, 'jsonl'))).toBe(unstamped(await exported(source, 'jsonl')))
+        expect(await importWorkbook(source, workbook)).toMatchObject(unchanged)
         const lines = await exported(source, 'jsonl')
         expect(await load(third, lines, 'jsonl')).toMatchObject(created)
         expect(unstamped(await exported(third, 'jsonl'))).toBe(unstamped(lines))

@@ -1,7 +1,8 @@
 import { expect } from 'vitest'
 import type { ImportResponse } from '#features/imports/schemas.ts'
+import { workbookType } from '#http/core/csv/choices.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
-import { asAdmin, fetchFrom, startShop } from '#test/fixtures/shop.ts'
+import { type TestNode, asAdmin, fetchFrom, startShop } from '#test/fixtures/shop.ts'
 import type { Handle } from '#util/ids.ts'
 
 /** An import's report, or the problem of a refused file. */
@@ -44,4 +45,19 @@ export function listWarnings({ warnings = [] }: Report): string {
 /** Removes the checksums of the values from an export. They change with the values, and name the shop. */
 export function withoutNotes(file: string): string {
   return file.replaceAll(/was [a-z]+_[a-z._]+/g, '')
+}
+
+/** Returns the products that match a query, such as `&vendor=Loom`, as a workbook. */
+export async function exportWorkbook({ app, url }: TestNode, query = ''): Promise<Uint8Array<ArrayBuffer>> {
+  const response = await app.fetch(
+    new Request(`${url}/api/admin/export?format=xlsx${query}`, { headers: asAdmin }),
+  )
+  return new Uint8Array(await response.arrayBuffer())
+}
+
+/** Imports a workbook, and returns the report. */
+export async function importWorkbook(app: TestNode, body: Uint8Array<ArrayBuffer>) {
+  return (
+    await fetchFrom(app, '/api/admin/import', { body, headers: { ...asAdmin, 'content-type': workbookType } })
+  ).json
 }

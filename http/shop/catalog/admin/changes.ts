@@ -104,7 +104,8 @@ const productLabels: Readonly<Record<string, string>> = {
   seoTitle: msg('SEO title'),
   seoDescription: msg('SEO description'),
   isGiftCard: msg('Gift card'),
-} satisfies Record<Exclude<keyof ProductFields, 'metadata'>, string>
+  collection: msg('Collection'),
+} satisfies Record<Exclude<keyof ProductFields, 'metadata'> | 'collection', string>
 
 const productFormats: Readonly<Record<string, Format>> = {
   status: formatStatus,

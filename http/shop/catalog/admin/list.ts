@@ -5,6 +5,7 @@ import { checkQuery } from '#http/core/routes/input.ts'
 import { getQueryValues } from '#http/core/routes/query.ts'
 import { relativeTime } from '#http/core/ui/admin-components.ts'
 import {
+  actionMenu,
   pageHead,
   rowCheckbox,
   searchInput,
@@ -23,17 +24,17 @@ import {
   smallText,
   table,
   textLink,
-  toolbar,
   withDetail,
   withRemark,
 } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import type { FormValues, Content } from '#http/core/ui/forms/fields.ts'
 import { formatMoney } from '#http/core/ui/forms/numbers.ts'
-import { getAdminLanguage, linkTo, t, tHtml } from '#http/core/ui/i18n/admin.ts'
+import { getAdminLanguage, t } from '#http/core/ui/i18n/admin.ts'
 import { productImage } from '#http/core/ui/image.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { toProductQuery, parseProducts } from '#http/shop/catalog/actions.ts'
+import { productFilterQuery } from '#http/shop/catalog/filter.ts'
 import { productHref } from '#http/shop/catalog/paths.ts'
 import { adminProductsQuery } from '#http/shop/catalog/schemas.ts'
 import { limitToPriorPrices } from '#http/shop/catalog/shown-prices.ts'
@@ -52,6 +53,10 @@ import { formatSaleEnd } from './sale-end.ts'
 import { formatProductStatus, listStatusChoices } from './status.ts'
 
 const pageLength = 50
+/** The list has no other filters than its bulk changes and its export, so all three have the same products. */
+const listQuery = productFilterQuery.extend(
+  adminProductsQuery.pick({ sort: true, limit: true, cursor: true }).shape,
+)
 
 function priceRange(shop: AppContext, { variants }: Product): string {
   const amounts = variants.map(({ price }) => price.amount)
@@ -107,13 +112,28 @@ function saveFilterLink({ q, untaxed, category, tag, vendor, minPrice, maxPrice 
   )
 }
 
-function importAndExportLinks(): Html {
-  const exportLinks = tHtml('Export <csv>CSV</csv> or <jsonl>JSON Lines</jsonl>', {
-    csv: linkTo('/admin/export?format=csv'),
-    jsonl: linkTo('/admin/export?format=jsonl'),
-  })
-  return html`${buttonLink('/admin/import', t('verb|Import'), 'needs-write secondary outline')}
-    <span>${exportLinks}</span>`
+/** Renders the actions beside the heading. The export takes the list's filter. */
+function headActions(shop: AppContext, { sort: _sort, ...filter }: FormValues, count: number): Html {
+  const file = (format: string, label: string): Html =>
+    textLink(`/admin/export${toQueryString({ ...filter, format })}`, label)
+  const scope =
+    Object.keys(filter).length === 0
+      ? t('All products')
+      : t('{count, plural, one {# product that matches} other {# products that match}} the filter', { count })
+  const files = [
+    smallText(scope, 'muted'),
+    file('xlsx', t('Excel workbook')),
+    file('csv', 'CSV'),
+    file('jsonl', 'JSON Lines'),
+  ]
+  const transfers = [
+    actionMenu(t('Export'), files),
+    buttonLink('/admin/import', t('verb|Import'), 'needs-write secondary outline'),
+  ]
+  return html`<div class="toolbar head-actions">
+    ${hasRoute(shop, '/admin/import') && transfers}
+    ${buttonLink('/admin/new', t('New product'), 'needs-write')}
+  </div>`
 }
 
 async function productTable(
@@ -146,7 +166,7 @@ async function productsView({ shop, context }: AdminVisit): Promise<View> {
   const { catalog, search } = shop.node
   const currency = catalog.currency()
   const { params, isPriceInvalid } = parseTypedFilters(getQueryValues(context), currency)
-  const query = checkQuery({ limit: String(pageLength), ...params }, adminProductsQuery)
+  const query = checkQuery({ limit: String(pageLength), ...params }, listQuery)
   const wanted = toProductQuery(query, query.status)
   const found = search.products(wanted)
   const filter = toFilter(query)
@@ -168,11 +188,7 @@ async function productsView({ shop, context }: AdminVisit): Promise<View> {
   const isUntaxed = query.untaxed === true
   const searchField = searchInput(query.q, { placeholder: t('Search products') })
   const heading = withRemark(t('Products'), found.total.toLocaleString(getAdminLanguage()))
-  const actions = toolbar(
-    buttonLink('/admin/new', t('New product'), 'needs-write'),
-    hasRoute(shop, '/admin/import') ? importAndExportLinks() : '',
-  )
-  const body = html`${pageHead(heading, actions)}
+  const body = html`${pageHead(heading, headActions(shop, filter, found.total))}
     ${filterTabs(t('Status'), path, filter, 'status', [[undefined, t('All')], ...listStatusChoices()])}
     ${searchForm(path, t('Find products'), [hidden(others), searchField])}
     <details class="filter-panel">

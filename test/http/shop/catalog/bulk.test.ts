@@ -5,7 +5,7 @@ import { describe, expect, test } from 'vitest'
 import { applyPriceChange } from '#features/bulk-edits/actions.ts'
 import { importBatchProductsMax } from '#features/imports/batches.ts'
 import { adminToken, asAdmin, fetchFrom, stockedShop, type TestNode } from '#test/fixtures/shop.ts'
-import { readFormFields } from '#test/http/admin-client.ts'
+import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
 
 async function shop(nodes = 1) {
   const made = await stockedShop({ nodes })
@@ -146,6 +146,74 @@ describe('POST /api/admin/products/bulk', () => {
     })
   })
 
+  test('adds and removes tags in any case, and keeps the others', async () => {
+    const { bulk, product } = await shop()
+    const tag = async (kind: string, tags: string[]) =>
+      (await bulk({ handles: ['lamp'], change: { kind, tags } })).json
+    await tag('tags-add', ['Sale', 'new', 'NEW'])
+    expect(await tag('tags-add', ['sale'])).toMatchObject({ updated: 0, unchanged: 1 })
+    await tag('tags-remove', ['New', 'unknown'])
+    expect((await product('lamp'))['tags']).toEqual(['Sale'])
+    const many = Array.from({ length: 250 }, (_, at) => `t${at}`)
+    expect((await tag('tags-add', many))['rejected']).toEqual([
+      { handle: 'lamp', reason: 'it would have more than 250 tags' },
+    ])
+    expect((await tag('tags-add', ['a, b']))['status']).toBe(400)
+  })
+
+  test.each([
+    [{ kind: 'category', category: ' Tops ' }, { category: 'Tops' }],
+    [{ kind: 'category', category: '' }, { category: '' }],
+    [{ kind: 'vendor', vendor: 'Loom' }, { vendor: 'Loom' }],
+    [
+      { kind: 'release-date', releaseDate: '2099-03-05' },
+      { variants: [{ releaseDate: '2099-03-05' }, { releaseDate: '2099-03-05' }] },
+    ],
+  ])('applies %j, and counts the product as unchanged if the request is repeated', async (change, wanted) => {
+    const { bulk, product } = await shop()
+    const request = { handles: ['shirt'], change, catalogVersion: 3 }
+    expect((await bulk(request)).json).toMatchObject({ updated: 1 })
+    expect(await product('shirt')).toMatchObject(wanted)
+    expect((await bulk(request)).json).toMatchObject({ updated: 0, unchanged: 1, rejected: [] })
+  })
+
+  test('adds to the end of a collection of chosen products, and removes from it', async () => {
+    const { app, bulk } = await shop()
+    const put = (handle: string, json: object) =>
+      fetchFrom(app, `/api/admin/collections/${handle}`, { method: 'PUT', headers: asAdmin, json })
+    await put('picks', { title: 'Picks', products: ['shirt'], sort: 'manual' })
+    await put('lamps', { title: 'Lamps', filter: { categories: ['lamps'] }, sort: 'title' })
+    const add = (collection: string) => ({
+      filter: { status: 'active' },
+      change: { kind: 'collection-add', collection },
+    })
+    const members = () => app.node.collections.require('picks').products
+    expect((await bulk(add('picks'), '?dryRun=true')).json).toMatchObject({
+      updated: 1,
+      unchanged: 1,
+      diff: [{ handle: 'lamp' }],
+    })
+    expect(members()).toEqual(['shirt'])
+    await bulk(add('picks'))
+    expect(members()).toEqual(['shirt', 'lamp'])
+    await bulk({ handles: ['shirt'], change: { kind: 'collection-remove', collection: 'picks' } })
+    expect(members()).toEqual(['lamp'])
+    for (const wrong of ['lamps', 'nothing'])
+      expect((await bulk(add(wrong), '?dryRun=true')).status).toBe(400)
+  })
+
+  test('deletes only the products that the preview has shown', async () => {
+    const { app, bulk } = await shop()
+    const request = { filter: { status: 'active' }, change: { kind: 'delete' } }
+    expect((await bulk(request)).json['errors']).toMatchObject([{ path: 'catalogVersion' }])
+    const { json: preview } = await bulk(request, '?dryRun=true')
+    expect(preview).toMatchObject({ deleted: 2, diff: [{ change: 'deleted' }, { change: 'deleted' }] })
+    await bulk({ handles: ['secret'], change: { kind: 'status', status: 'active' } })
+    const { json } = await bulk({ ...request, catalogVersion: preview['catalogVersion'] })
+    expect(json).toMatchObject({ deleted: 2, rejected: [{ handle: 'secret' }] })
+    expect(Array.from(app.node.catalog.allProducts(), ({ handle }) => handle)).toEqual(['secret'])
+  })
+
   test('validates the request', async () => {
     const { app, bulk } = await shop()
     const status = { kind: 'status', status: 'active' }
@@ -175,7 +243,6 @@ test('the admin UI previews a bulk change and applies exactly that on confirmati
   const headers = { cookie, accept: 'text/html' }
   const post = async (fields: { [name: string]: string }) =>
     await fetchFrom(app, '/admin/bulk', { headers, type, body: new URLSearchParams(fields).toString() })
-  expect((await fetchFrom(app, '/admin/products?q=lamp', { headers })).text).toMatch(/Preview for all 1\s*</)
   const fields = { q: 'lamp', action: 'price-add', value: '-10.50' }
   const preview = await post(fields)
   expect(preview.text).toContain('$129.99 → $119.49')
@@ -194,11 +261,49 @@ test('the admin UI previews a bulk change and applies exactly that on confirmati
     expect((await post(wrong)).status).toBe(400)
   const sale = { q: 'lamp', scope: 'ticked', 'pick.lamp': 'on', action: 'sale-start', lastDay: '2099-01-01' }
   const refused = await post({ ...sale, value: '150', version, key: 'k' })
-  const kept = readFormFields(refused.text, 'correction')
-  expect(kept).toEqual({ ...sale, value: '150', ending: '', firstDay: '', attribute: '', values: '' })
+  const kept = readFormFields(refused.text, 'bulk-inputs')
+  expect(kept).toEqual({ ...sale, value: '150', ending: '', firstDay: '' })
   expect(refused.text).toContain('href="/admin/products?q=lamp"')
   expect((await post({ ...kept, value: '15' })).text).toContain('1 product to update')
   expect((await fetchFrom(app, '/admin/bulk', { body: 'action=active', type })).headers.get('location')).toBe(
     '/admin/login?over=form',
   )
+})
+
+describe('the pages of a bulk change', () => {
+  test('ask for a value first, and take an empty one for “remove it”', async () => {
+    const { app, product } = await shop()
+    const clerk = await AdminClient.at(app)
+    const asked = await clerk.post('/admin/bulk', { action: 'category', scope: 'ticked', 'pick.lamp': 'on' })
+    expect(asked.text).toContain('For 1 selected product.')
+    const preview = await clerk.post('/admin/bulk', readFormFields(asked.text, 'bulk-inputs'))
+    expect(preview.text).toContain('lamps → (none)')
+    await clerk.post('/admin/bulk', readFormFields(preview.text, 'confirm-form row'))
+    expect((await product('lamp'))['category']).toBe('')
+  })
+
+  test.each([
+    { action: 'price-percent', value: '-100' },
+    { action: 'price-add', value: '-129.99' },
+    { action: 'price-set', value: '0' },
+    { action: 'sale-start', value: '100' },
+    { action: 'sale-start', value: '100', firstDay: '2099-01-01' },
+  ])('ask before %j makes a product free, and don’t do it without a yes', async (inputs) => {
+    const { app } = await shop()
+    const clerk = await AdminClient.at(app)
+    const post = async (more = {}) =>
+      (await clerk.post('/admin/bulk', { q: 'lamp', ...inputs, ...more })).text
+    const question = await post()
+    expect(question).toContain('Do you want to give these items away?')
+    expect(question).not.toContain('name="version"')
+    expect(await post({ free: 'skip' })).toContain('0 products to update, 1 skipped.')
+    expect(await post({ version: '3' })).toContain('0 products updated, 1 skipped.')
+    const confirmation = readFormFields(await post({ free: 'allow' }), 'confirm-form row')
+    expect(await post(confirmation)).toContain('1 product updated.')
+  })
+
+  test('refuse a filter that they don’t know, instead of changing more products', async () => {
+    const clerk = await AdminClient.at((await shop()).app)
+    expect((await clerk.post('/admin/bulk', { action: 'delete', available: 'false' })).status).toBe(400)
+  })
 })

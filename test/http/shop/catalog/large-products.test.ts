@@ -382,9 +382,8 @@ describe('the admin lets the event loop turn', () => {
     const { app, clerk } = await startWithProducts()
     const turns = watchTurns()
     listen(app.node.catalog, 'currency', turns.note)
-    listen(app.node.quotes, 'taxClasses', turns.note)
     const form = { action: 'price-add', value: 'x' }
-    expect((await clerk.post('/admin/bulk', form)).text).toContain('Update preview')
+    expect((await clerk.post('/admin/bulk', form)).text).toContain('class="bulk-inputs"')
     expect(turns.count()).toBeGreaterThan(1)
   })
 

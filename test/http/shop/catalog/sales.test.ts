@@ -263,6 +263,7 @@ test('an import reports how many variants it makes untaxed, and a bulk action ma
   const form = {
     ...readFormFields(await read('/admin/products?untaxed=true'), 'selectable'),
     action: 'taxable',
+    scope: 'all',
   }
   expect((await clerk.post('/admin/bulk', form)).text).toContain('2 products to update.')
   await clerk.post('/admin/bulk', { ...form, version: String(app.node.catalog.version()), key: 'k' })

@@ -27,7 +27,7 @@ test('facets filter the admin’s product list, and a bulk change of "all" affec
     /href="\/admin\/products\?status=active&amp;category=lamps"[^>]*>\s*<span>lamps<\/span><small>1</,
   )
   const narrowed = (await get('/admin/products?from=100&status=active')).text
-  expect(narrowed).toMatch(/Preview for all 1\s*</)
+  expect(narrowed).toContain('1 product that matches the filter')
   expect(narrowed).toContain('from $100.00 ×')
   expect(narrowed).toContain('<input type="hidden" name="minPrice" value="10000" />')
   const preview = await post('/admin/bulk', { action: 'archived', minPrice: '10000', status: 'active' })

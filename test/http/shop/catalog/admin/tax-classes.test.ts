@@ -59,8 +59,12 @@ test('a variant’s tax class is preserved when the form is saved, even if no ta
 test('a bulk edit sets and clears the tax class of all variants', async () => {
   const { app, clerk, classes, addRates } = await setUp()
   await addRates()
-  expect((await clerk.get('/admin/products')).text).toContain('Set tax class: books')
-  await clerk.post('/admin/bulk', { action: 'tax-class:books', version: String(app.node.catalog.version()) })
+  expect((await clerk.post('/admin/bulk', { action: 'tax-class' })).text).toContain('<option value="books"')
+  await clerk.post('/admin/bulk', {
+    action: 'tax-class',
+    value: 'books',
+    version: String(app.node.catalog.version()),
+  })
   expect(classes()).toEqual(['books', 'books'])
   const json = { handles: ['shirt'], change: { kind: 'tax-class', taxClass: null } }
   await fetchFrom(app, '/api/admin/products/bulk', { headers: asAdmin, json })

@@ -171,6 +171,6 @@ test('a merchant previews a file of cards, chooses a column, and imports it', ne
   await page.waitForSelector('td:has-text("Spent, disabled or expired")')
   await inspect(page, 'gift-card-import', '1 card has another balance', 'It keeps €50.00', '€1,250.00')
   await page.click('.confirm-form button')
-  await inspect(page, 'gift-cards', 'Gift cards imported.', '…HV5B', 'CSV with decimal commas')
+  await inspect(page, 'gift-cards', 'Gift cards imported.', '…HV5B', 'Open balance')
   expect(await page.locator('tbody tr').count()).toBe(2)
 })

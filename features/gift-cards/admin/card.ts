@@ -1,5 +1,9 @@
 /** The admin page of a gift card, with its movements and the forms that correct, replace and close it. */
 
+import type { OrderId } from '#util/ids.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { getCardState, type CardState } from '#features/gift-cards/filter.ts'
+import { pick } from 'es-toolkit/object'
 import { html } from 'hono/html'
 import { z } from 'zod'
 import {
@@ -10,12 +14,12 @@ import {
   cardsQuery,
 } from '#features/gift-cards/actions.ts'
 import { revealCode } from '#features/gift-cards/codes.ts'
-import { type GiftCard, type Movement } from '#features/gift-cards/node/gift-card.ts'
+import { originSchema, type GiftCard, type Movement } from '#features/gift-cards/node/gift-card.ts'
 import { giftCardsOf } from '#features/gift-cards/service.ts'
 import { hasPermission } from '#http/core/auth/roles.ts'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { checkForm, computeCommandId, check } from '#http/core/routes/input.ts'
-import { readForm, seeOther } from '#http/core/routes/page.ts'
+import { bestEffort, readForm, seeOther } from '#http/core/routes/page.ts'
 import { emailField, keyField } from '#http/core/routes/request-schemas.ts'
 import { seeSecret } from '#http/core/routes/shown-once.ts'
 import { breadcrumb } from '#http/core/ui/admin-components.ts'
@@ -50,10 +54,22 @@ export const cardHref = (id: string): string => `${listPath}/${id}`
 export const nameCard = ({ last4 }: Pick<GiftCard, 'last4'>): string =>
   last4 === undefined ? t('Gift card') : t('Gift card …{last4}', { last4 })
 
-const statusLabels = { active: msg('Active'), frozen: msg('card|Frozen'), closed: msg('card|Closed') }
+/** The names of a card's states. */
+export const stateLabels: Record<CardState, string> = {
+  open: msg('Active'),
+  used: msg('card|Used up'),
+  frozen: msg('card|Frozen'),
+  closed: msg('card|Closed'),
+}
 
-/** Renders a card's status. */
-export const statusBadge = ({ status }: GiftCard): Html => badge(t(statusLabels[status]), status)
+/** The names of a card's origins. */
+export const originLabels = pick(reasonLabels, originSchema.options)
+
+/** Renders a card's state. */
+export function statusBadge(card: GiftCard): Html {
+  const state = getCardState(card)
+  return badge(t(stateLabels[state]), { open: 'active', used: '', frozen: 'hold', closed: '' }[state])
+}
 
 const movementLabels: Record<Movement['reason'], string> = {
   ...reasonLabels,
@@ -74,20 +90,33 @@ export function seeCode(visit: AdminVisit, { card: { id }, code: secret }: CardW
   return seeSecret(visit, { path: cardHref(id), text, label: t('Code'), secret })
 }
 
+/** Matches the references that Souk makes for a form or an import. They mean nothing to staff. */
+const generatedReference = /^(?:admin-[\da-f]{16}|import-[\da-f-]{32,36})$/
+
+/** Returns a link for each of the orders, with its number unless the order can't be read at once. */
+async function linkOrders({ node }: AppContext, ids: readonly OrderId[]): Promise<Map<OrderId, Html>> {
+  const links = [...new Set(ids)].map(async (id) => {
+    const number = (await bestEffort(node.orders.get(id)))?.order.number
+    return [id, textLink(orderHref(id), number ? t('Order {number}', { number }) : t('Order'))] as const
+  })
+  return new Map(await Promise.all(links))
+}
+
 async function movementsHtml({ shop, context }: AdminVisit, { id, currency }: GiftCard): Promise<Html> {
   const { i18n, branding } = shop
   const page = check(cardsQuery, { cursor: context.req.query('cursor') }, 'query')
   const { items, next } = await giftCardsOf(shop).listMovements({ ...page, card: id })
-  const rows = items.map(({ at, by, reason, order, reference, note, amount, balance }) => [
+  const orders = await linkOrders(shop, items.flatMap(({ order }) => order ?? []))
+  const rows = items.map(({ at, by, reason, order, reference = '', note, amount, balance }) => [
     withDetail(
-      order === undefined ? t(movementLabels[reason]) : textLink(orderHref(order), t(movementLabels[reason])),
-      [branding.admin.time(at), by, note ?? reference].filter(Boolean).join(' · '),
+      [t(movementLabels[reason]), order && [' · ', orders.get(order)]],
+      [branding.admin.time(at), by, note, reference.replace(generatedReference, '')].filter(Boolean).join(' · '),
     ),
     formatSignedMoney(i18n, amount, currency),
     i18n.money(balance, currency),
   ])
   const heads = [t('Reason'), t('Amount'), t('card|Balance')]
-  return section(t('Movements'), [table('list amounts', heads, rows), nextPageLink(cardHref(id), {}, next)])
+  return section(t('Movements'), [table('list amounts card-movements', heads, rows), nextPageLink(cardHref(id), {}, next)])
 }
 
 /**
@@ -101,6 +130,7 @@ async function factsHtml({ shop, staff }: AdminVisit, card: GiftCard): Promise<H
   return untitledSection(
     factList('facts', [
       [t('card|Balance'), shop.i18n.money(balance, currency)],
+      [t('card|Origin'), `${t(originLabels[origin])}, ${shop.branding.admin.day(card.issuedAt)}`],
       code !== null && [t('Code to hand over'), code],
       recipient !== undefined && [t('Email'), recipient.email],
       sendAt !== undefined && [t('To be sent on'), shop.branding.admin.day(sendAt)],
@@ -165,7 +195,7 @@ const editor = new Editor({
       body: (form, message) =>
         html`${breadcrumb(listPath, t('Gift cards'))}
         ${pageHead(html`${nameCard(card)} ${statusBadge(card)}`)} ${message} ${facts}
-        ${canWrite && card.status !== 'closed' && actionsHtml(card)} ${movements} ${canWrite && form}`,
+        ${canWrite && card.status !== 'closed' && html`<div class="row card-actions">${actionsHtml(card)}</div>`} ${movements} ${canWrite && form}`,
     }
   },
 })

@@ -1,5 +1,6 @@
 /** The rules of one card, whoever asks: staff, a till or an order. */
 
+import { withValues, type Message } from '#util/message.ts'
 import { formatInstant, parseInstant } from '#node/core/log/outcome.ts'
 import { hasHold } from '#node/shop/orders/ledger/holds.ts'
 import { dayMs } from '#util/durations.ts'
@@ -37,6 +38,17 @@ export function toGiftCard(rows: Pick<GiftCardRows, 'orders'>, card: StoredCard)
 /** Returns what a card can pay in a currency. */
 export function getSpendable(rows: GiftCardRows, card: StoredCard | null, currency: string): number {
   return card?.currency === currency && getStatus(rows, card) === 'active' ? card.balance : 0
+}
+
+/** Returns why a card can't pay an amount in a currency. */
+export function describeRefusal(rows: GiftCardRows, card: StoredCard | null, currency: string): Message {
+  if (card === null) return 'no gift card has this code'
+  const status = getStatus(rows, card)
+  if (status === 'closed') return 'the gift card is closed'
+  if (card.currency !== currency)
+    return withValues('the gift card is in {own}, and can’t pay in {currency}', { own: card.currency, currency })
+  if (status === 'frozen') return 'the gift card is frozen, because its purchase is disputed or unpaid'
+  return card.balance === 0 ? 'the gift card has no balance left' : 'the gift card’s balance is less than this amount'
 }
 
 /** Returns when the seed of a code that is made or mailed at `at` is deleted. */

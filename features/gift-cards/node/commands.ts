@@ -7,7 +7,7 @@ import { command, failed, succeeded } from '#node/core/module.ts'
 import { describeBatch, diffValues, type Describe } from '#util/audit.ts'
 import { orderIdSchema, text } from '#util/id-schemas.ts'
 import type { LogIndex, OrderId } from '#util/ids.ts'
-import { deliver, getForgetAt, getSpendable, issue, spend } from './cards.ts'
+import { describeRefusal, deliver, getForgetAt, getSpendable, issue, spend } from './cards.ts'
 import {
   batchMax,
   codeDigestSchema,
@@ -172,8 +172,10 @@ export const moveBalance = command('gift-card.move', {
     const balance = reason === 'spent' ? getSpendable(rows, card, currency) : card.balance
     if (card.isClosed && reason !== 'corrected')
       return failed('gift-card-changed', closedProblem, { balance })
-    if (balance + amount < 0 || currency !== card.currency)
-      return failed('gift-card-changed', 'the gift card can’t pay this amount', { balance })
+    if (currency !== card.currency || (reason === 'spent' && balance + amount < 0))
+      return failed('gift-card-changed', describeRefusal(rows, card, currency), { balance })
+    if (balance + amount < 0)
+      return failed('gift-card-changed', 'the gift card’s balance is less than this amount', { balance })
     if (amount > 0) rows.currency.markOwed(currency, index)
     if (reason === 'spent') spend(rows, card, { ...fields, at })
     else giftCards.move({ ...card, isClosed: undefined }, { ...fields, at })

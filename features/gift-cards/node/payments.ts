@@ -26,7 +26,7 @@ import {
 } from '#node/shop/orders/ledger/state-machine.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { CardShare } from '#node/shop/orders/parts.ts'
-import { getSpendable, issue, spend } from './cards.ts'
+import { describeRefusal, getSpendable, issue, spend } from './cards.ts'
 import { allocate, codeDigestSchema, toCardId, type StoredCard } from './gift-card.ts'
 import type { GiftCardRows, NewMovement } from './gift-cards-table.ts'
 import { holdPaidOrders, isHeld } from './holds.ts'
@@ -193,13 +193,14 @@ export const payOrder = command('gift-card.pay', {
     if (isCardPurchase(before)) return reject({ problem: 'a gift card can’t pay for gift cards' }, before)
     if (countChanges(before) >= changesMax) return reject({ problem: tooManyChanges }, before)
     const max = getAmountToPay(before)
-    const balance = getSpendable(rows, rows.giftCards.find(body.hash), before.currency)
+    const card = rows.giftCards.find(body.hash)
+    const balance = getSpendable(rows, card, before.currency)
     const { hash, amount = allocate([balance], max, body.restMin)[0]! } = body
     if (max === 0 || amount > max)
       return reject({ problem: 'less than that is due for the order', path: 'amount', max }, before)
     const giftCards = amount === 0 ? null : checkPayment(rows, [{ hash, amount }], before.currency)
     if (giftCards === null)
-      return failed('gift-card-changed', 'the gift card can’t pay this amount', { balance })
+      return failed('gift-card-changed', describeRefusal(rows, card, before.currency), { balance })
     const held = isInReview(rows, giftCards) ? putInReview(before) : before
     if (held !== before) rows.deadlines.suspend(before.id)
     // A card that pays only a part leaves the order's deadline running.

@@ -15,11 +15,11 @@
   const sessionCheckAgeMs = 60_000
   const sessionCheckTimeoutMs = 3_000
   /**
-   * Selects the controls whose changes count as unsaved input. Search boxes and selections don't count.
+   * Selects the controls whose changes count as unsaved input. Filters and selections don't count.
    * Hidden fields are skipped, because they change only along with a visible field.
    */
   const inputSelector =
-    '[name]:is(input, select, textarea):not([type=hidden], [type=search], [name^="pick."], .bulk *)'
+    '[name]:is(input, select, textarea):not([type=hidden], [type=search], [name^="pick."], .bulk *, .filters *)'
 
   const listForms = () => (bar === null ? [] : [...document.querySelectorAll('form[method=post]')])
   /** @param {HTMLFormElement} form */

@@ -38,6 +38,8 @@ export function readCountries(typed: FormValues, home: string | null): string[] 
  */
 function countryPicker(state: FormState, home: string | null): Html {
   const chosen = new Set(readCountries(state.typed, home))
+  // A pickup without a choice is stored with `otherCountries`. Show it as it was entered.
+  if (state.typed['isPickup'] && chosen.size === 1) chosen.delete(otherCountries)
   const form = { ...state, typed: toChecked([...chosen], prefix) }
   const abroad = listCountryChoices().filter(([code]) => code !== home)
   const { eu = [], rest = [] } = Object.groupBy(abroad, ([code]) => (euCountries.has(code) ? 'eu' : 'rest'))
@@ -68,13 +70,17 @@ function countryPicker(state: FormState, home: string | null): Html {
   return fieldGroup(state, 'countries', t('Ships to'), inputs)
 }
 
-/** Returns the input for the countries that a shipping rate covers. `home` is the shop's own country. */
+/**
+ * Returns the input for the countries that a shipping rate covers. `home` is the shop's own country. A pickup
+ * without a country is offered to shoppers from all countries.
+ */
 export function countriesInput(home: string | null): Input<string[]> {
   return new Input<string[]>({
     format: (countries) => toChecked(countries, prefix),
     parse: (typed) => readCountries(typed, home),
     render: (form) => countryPicker(form, home),
-  }).refine<string[]>((countries) =>
-    countries.length > 0 ? countries : new Invalid(t('Choose at least one country.')),
-  )
+  }).refine<string[]>((countries, { isPickup }) => {
+    if (countries.length > 0) return countries
+    return isPickup ? [otherCountries] : new Invalid(t('Choose at least one country.'))
+  })
 }

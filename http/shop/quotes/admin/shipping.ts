@@ -24,7 +24,7 @@ import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { taxGapsNotice } from '#http/shop/quotes/tax-gaps.ts'
 import { weightGramsMax } from '#node/shop/catalog/variant.ts'
-import type { Place } from '#node/shop/quotes/places.ts'
+import { otherCountries, type Place } from '#node/shop/quotes/places.ts'
 import {
   listMethodNames,
   pickupInstructionsLengthMax,
@@ -93,11 +93,17 @@ function rateRow(shop: AppContext, rate: ShippingRate): Cells {
   ]
 }
 
+function isPickupForAll({ pickup, countries }: ShippingRate): boolean {
+  return pickup !== undefined && countries.join() === otherCountries
+}
+
 /** Renders a table for a group of shipping rates that all cover the same countries. */
 function zoneHtml(shop: AppContext, rates: readonly ShippingRate[], home: string | null): Html {
   const first = rates[0]!
   const isOneCountry = findOnlyCountry(first.countries) !== undefined
   const rows = rates.map((rate) => rateRow(shop, rate))
+  const list = table('list amounts rates', [t('shipping|Method'), t('Applies to'), t('Price')], rows)
+  if (isPickupForAll(first)) return section(t('Pickup for shoppers from every country'), list)
   return html`<section class="box">
     <header class="page-head">
       <h2>${describeCountries(first.countries, home)}</h2>
@@ -105,7 +111,7 @@ function zoneHtml(shop: AppContext, rates: readonly ShippingRate[], home: string
         >${isOneCountry ? t('Add a rate for this country') : t('Add a rate for these countries')}</a
       >
     </header>
-    ${table('list amounts rates', [t('shipping|Method'), t('Applies to'), t('Price')], rows)}
+    ${list}
   </section>`
 }
 
@@ -150,7 +156,7 @@ function moveBefore(rates: readonly ShippingRate[], name: string, before: string
 
 function listView({ shop }: AdminVisit, message: Content): View {
   const settings = shop.node.quotes.checkoutSettings
-  const zones = Map.groupBy(settings.shippingRates, ({ countries }) => countries.toSorted().join())
+  const zones = Map.groupBy(settings.shippingRates, (rate) => isPickupForAll(rate) ? 'pickup' : rate.countries.toSorted().join())
   const intro =
     zones.size === 0
       ? t(
@@ -274,7 +280,7 @@ const shippingFormPages = editPages({
     intro: [countryReminder(shop.node.quotes.checkoutSettings), classesNotice(shop, stored?.value)],
     fields: [
       section(t('Method and price'), [fields.name, pair(fields.price, fields.freeFrom), fields.pickup]),
-      section(t('Countries'), fields.countries),
+      section(t('Countries'), fields.countries, t('A pickup needs none. It is then offered to shoppers from every country.')),
       section(
         t('Regions and postal codes'),
         pair(fields.only, fields.except),

@@ -43,7 +43,7 @@ export function resolveDays(shop: AppContext, { from, to }: Partial<Choice>) {
  */
 export async function loadSales(
   shop: AppContext,
-  { by, sort, direction, limit, cursor = '0', ...period }: z.output<typeof salesQuery>,
+  { by, sort, direction, unsold, limit, cursor = '0', ...period }: z.output<typeof salesQuery>,
   overrides?: Partial<SalesRequest>,
 ) {
   if (sort !== 'title' && !listColumns(by).includes(sort))
@@ -62,6 +62,7 @@ export async function loadSales(
     bounds: [...starts, to].map((day) => toStartOfDay(day, timeZone)),
     previousFrom: toStartOfDay(from, timeZone, -days),
     isAscending: direction === 'asc',
+    ...(unsold === 'false' && { omitsUnsold: true }),
     days,
     by,
     sort,

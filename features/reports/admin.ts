@@ -5,7 +5,7 @@ import type { AppContext } from '#http/core/context.ts'
 import { adminPage, nonEmptyQuery, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { checkQuery } from '#http/core/routes/input.ts'
 import { tabs } from '#http/core/ui/admin-components.ts'
-import { csvLinks, dateRange, emptyState, listTable, pageHead } from '#http/core/ui/admin-lists.ts'
+import { resolveLastDay, csvLinks, dateRange, emptyState, listTable, pageHead } from '#http/core/ui/admin-lists.ts'
 import {
   hidden,
   mutedText,
@@ -133,20 +133,27 @@ function chartHtml(shop: AppContext, { series }: SalesPage, days: number): Html 
   return barChart(t('Net sales'), bars, money, { unit, format, end: format(series.at(-1)!.from) })
 }
 
+/** Renders the link that shows or hides the rows without sales. */
+function unsoldLink(choice: Choice): Html {
+  const isShown = choice.unsold === 'true'
+  const href = `${path}${toQueryString({ ...choice, unsold: String(!isShown) })}#rows`
+  return paragraph(textLink(href, isShown ? t('Hide rows without sales') : t('Show rows without sales')))
+}
+
 function toView(subtitle: string, content: Content): View {
   const title = t('Reports')
   return { title, body: html`${pageHead(withRemark(title, subtitle))} ${content}` }
 }
 
 async function reportView({ shop, context }: AdminVisit): Promise<View> {
-  const query = checkQuery(nonEmptyQuery(context), salesQuery)
+  const query = checkQuery({ unsold: 'false', ...resolveLastDay(nonEmptyQuery(context)) }, salesQuery)
   const page = await loadSales(shop, query)
   const { from, to, totals } = page
-  const { by, sort, direction } = query
-  const choice = { from, to, by, sort, direction }
+  const { by, sort, direction, unsold } = query
+  const choice = { from, to, by, sort, direction, unsold }
   const { first, end, days } = resolveDays(shop, choice)
   const groupings = Object.entries(groupingLabels).map(([name, label]) => ({
-    href: `${path}${toQueryString({ from, to, by: name })}#rows`,
+    href: `${path}${toQueryString({ from, to, by: name, unsold })}#rows`,
     text: t(label),
     isCurrent: name === by,
   }))
@@ -169,8 +176,9 @@ async function reportView({ shop, context }: AdminVisit): Promise<View> {
       ${chartHtml(shop, page, days)}
       <section id="rows">
         ${tabs(t('Sales by'), groupings)}
-        ${page.total === 0 ? emptyState(t('No results.')) : salesTable(shop, choice, page)}
-        ${nextPageLink(path, { ...choice, limit: String(query.limit) }, page.next)} ${csvLinks(path, choice)}
+        ${page.total === 0 ? emptyState(t('No sales in this period.')) : salesTable(shop, choice, page)}
+        ${nextPageLink(path, { ...choice, limit: String(query.limit) }, page.next)}
+        ${by !== 'discount' && unsoldLink(choice)} ${csvLinks(path, choice)}
         <p class="muted">
           <small
             >${explanation}
@@ -184,7 +192,7 @@ async function reportView({ shop, context }: AdminVisit): Promise<View> {
 /** The page of the sales report, and its CSV file. A period that is refused can be corrected on the page. */
 export const reportPages = [
   adminPage('finances:read').get(path, (visit) => {
-    const { from, to } = visit.context.req.query()
+    const { from, to } = resolveLastDay(nonEmptyQuery(visit.context))
     return attempt(
       () => reportView(visit),
       (message) => toView('', [periodsHtml(visit.shop, { from, to }), message]),

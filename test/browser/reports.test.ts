@@ -19,7 +19,7 @@ describe('the page of the sales report', needs(chromium), () => {
   async function open(width: number) {
     const visit = await shop.visit({ viewport: { width, height: 800 } })
     await logInToAdmin(visit.page)
-    await visit.page.goto('/admin/reports?limit=1')
+    await visit.page.goto('/admin/reports?limit=1&unsold=true')
     return visit
   }
 

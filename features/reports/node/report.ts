@@ -33,6 +33,8 @@ export const requestSchema = z.object({
   by: groupingSchema,
   sort: sortSchema,
   isAscending: z.boolean(),
+  /** Leaves out the rows whose figures are all zero. An older voter ignores it, and lists them. */
+  omitsUnsold: z.boolean().optional(),
   offset: z.int().min(0),
   limit: z.int().min(1),
 })

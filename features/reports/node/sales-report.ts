@@ -71,6 +71,10 @@ function nameRow(by: Grouping, { id, title, sku, product }: Listed): Row {
   return by === 'variant' ? { id, title, sku, handle } : { id: handle, title: product.title, handle }
 }
 
+function hasFigures({ units, returned, netSales, margin, variantsWithoutCost }: Row): boolean {
+  return [units, returned, netSales, margin, variantsWithoutCost].some(Boolean)
+}
+
 function toTotals({ orders, netSales, grossSales }: Sales, tally: Tally): PeriodTotals {
   const sums = tally.getSums()
   const marginAdjustments = 0 - tally.refunded
@@ -141,7 +145,7 @@ export const salesReport: Report<SalesRequest, SalesResult> = {
         }))
       : Array.from(groups.values(), ([row, own]) =>
           Object.assign(row, own.getSums(), { daysOfStock: own.getDaysOfStock(days) }),
-        )
+        ).filter((row) => !request.omitsUnsold || hasFigures(row))
     yield
     return {
       totals: toTotals(sales, tally),

@@ -1,5 +1,7 @@
 /** The parts of the admin's lists. */
 
+import { Temporal } from '#util/temporal.ts'
+import { readDay } from '#http/core/values/dates.ts'
 import { html } from 'hono/html'
 import { tabs } from './admin-components.ts'
 import { buttonLink, notice, paragraph, table, textLink, type Cells } from './components.ts'
@@ -110,12 +112,24 @@ export function searchForm(path: string, label: string, controls: Content): Html
   </form>`
 }
 
-/** Renders the inputs `from` and `to` of a list's filter form. */
+function addDays(text: string | undefined, days: number): string | undefined {
+  if (text === undefined || readDay(text) !== text) return undefined
+  return Temporal.PlainDate.from(text).add({ days }).toString()
+}
+
+/**
+ * Renders the first and the last day of a list's filter form. `to` is the day after the last one, as in the
+ * API. Read the form's query with `resolveLastDay`.
+ */
 export function dateRange({ from, to }: Filter): Html {
-  return html`<label
-      >${t('date|From')} <input type="date" min="1000-01-01" name="from" value="${from}"
-    /></label>
-    <label>${t('date|Before')} <input type="date" min="1000-01-01" name="to" value="${to}" /></label>`
+  const input = (name: string, value = ''): Html => inputTag({ type: 'date', min: '1000-01-01', name, value })
+  return html`<label>${t('First day')} ${input('from', from)}</label>
+    <label>${t('Last day')} ${input('last', addDays(to, -1))}</label>`
+}
+
+/** Replaces the `last` of a `dateRange` with `to`. A malformed day is kept, for the query's schema to refuse. */
+export function resolveLastDay({ last, ...query }: FormValues): FormValues {
+  return last === undefined ? query : { ...query, to: addDays(last, 1) ?? last }
 }
 
 /** Renders the text that stands in for an empty list. */

@@ -5,7 +5,7 @@ import type { AppContext } from '#http/core/context.ts'
 import { queryTextLengthMax } from '#http/core/limits.ts'
 import { adminPage, nonEmptyQuery } from '#http/core/routes/admin-page.ts'
 import { checkQuery } from '#http/core/routes/input.ts'
-import {
+import { resolveLastDay,
   indexingNotice,
   dateRange,
   listTable,
@@ -79,7 +79,7 @@ function toRow(shop: AppContext, entry: AuditEntry) {
 /** The page that searches the audit log. */
 export const auditPages = [
   adminPage('audit:read').get(path, async ({ shop, context }) => {
-    const filter = nonEmptyQuery(context)
+    const filter = resolveLastDay(nonEmptyQuery(context))
     const { items, next, isIndexing } = await listEntries(shop, checkQuery(filter, auditQuery))
     const types = Object.keys(nouns).map((noun): Choice => [noun, label(nouns, noun)])
     const controls = [

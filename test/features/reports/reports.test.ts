@@ -52,6 +52,25 @@ test('the API, the CSV file, the page and the dashboard have the same figures, o
   expect((await clerk.get('/admin')).text).toMatch(/\$399\.77[^]*Best sellers[^]*\$327\.71/)
 })
 
+test('the page lists the rows without sales only on request', async () => {
+  const { app, clerk } = await setUp()
+  const { text } = await clerk.get('/admin/reports')
+  expect(text).not.toContain('Linen Shirt')
+  const [, href = ''] = /href="([^"#]*)#rows">Show rows without sales/.exec(text) ?? []
+  expect((await clerk.get(href.replaceAll('&amp;', '&'))).text).toContain('Linen Shirt')
+  expect((await get(app, '?unsold=false')).json).toMatchObject({ total: 1, items: [{ id: 'lamp' }] })
+})
+
+test('the page’s last day belongs to its period', async () => {
+  const { app, clerk } = await setUp()
+  const { from } = (await get(app, '')).json['series']!.at(-1)!
+  const today = String(from)
+  const { text } = await clerk.get(`/admin/reports?from=${today}&last=${today}`)
+  expect(text).toContain('$335.94')
+  expect(text).toContain(`name="last" value="${today}"`)
+  expect((await clerk.get('/admin/reports?last=2027-02-30')).status).toBe(400)
+})
+
 test('the best sellers have today’s titles and SKUs, as the report does', async () => {
   const { app, clerk } = await setUp()
   const [{ id }] = (await get(app, '?by=variant')).json['items'] as unknown as [{ id: string }]

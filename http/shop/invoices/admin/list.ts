@@ -4,7 +4,7 @@ import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import { adminPage, nonEmptyQuery, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { checkQuery } from '#http/core/routes/input.ts'
-import {
+import { resolveLastDay,
   searchInput,
   emptyState,
   exportLinks,
@@ -99,7 +99,7 @@ function listHtml(shop: AppContext, { items, next }: InvoicePage, isFiltered: bo
 }
 
 async function listView({ shop, context }: AdminVisit): Promise<View> {
-  const { q, ...given } = nonEmptyQuery(context)
+  const { q, ...given } = resolveLastDay(nonEmptyQuery(context))
   const search = await resolveSearch(shop, q)
   const query = checkQuery({ limit: String(pageLength), ...given, ...search }, invoicesQuery)
   const wanted = toInvoiceQuery(query, shop.i18n.timeZone)

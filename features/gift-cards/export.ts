@@ -1,7 +1,6 @@
 /** Exports gift cards as CSV. The shop does not have their codes, so the file can't pay for anything. */
 
 import type { z } from '@hono/zod-openapi'
-import { cardFilterQuery, listMatchingCards } from './filter.ts'
 import type { AppRequest } from '#http/core/context.ts'
 import type { Columns } from '#http/core/csv/report.ts'
 import { administrator, textResponse } from '#http/core/routes/endpoint.ts'
@@ -9,6 +8,7 @@ import { formatCsvPages } from '#http/core/routes/responses.ts'
 import { toLocalTimestamp } from '#http/core/ui/i18n/days.ts'
 import { formatPrice } from '#http/core/ui/i18n/price.ts'
 import { reportQuery } from '#http/shop/orders/schemas.ts'
+import { cardFilterQuery, listMatchingCards } from './filter.ts'
 import { batchMax, type GiftCard } from './node/gift-card.ts'
 
 /** The query of the export. */

@@ -46,7 +46,10 @@ export const giftCardsFeature = defineFeature({
       otherPaths: ['/admin/gift-card-settings'],
     },
   ],
-  assets: [appendTo('shop.css', new URL('./storefront.css', import.meta.url)), appendTo('admin.css', new URL('./admin/cards.css', import.meta.url))],
+  assets: [
+    appendTo('shop.css', new URL('./storefront.css', import.meta.url)),
+    appendTo('admin.css', new URL('./admin/cards.css', import.meta.url)),
+  ],
   events: { subject: 'gift-card', types: giftCardEventTypes, fields: {}, serialize: () => ({}) },
   mails: [giftCardMail],
   fills: [

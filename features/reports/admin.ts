@@ -5,7 +5,14 @@ import type { AppContext } from '#http/core/context.ts'
 import { adminPage, nonEmptyQuery, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { checkQuery } from '#http/core/routes/input.ts'
 import { tabs } from '#http/core/ui/admin-components.ts'
-import { resolveLastDay, csvLinks, dateRange, emptyState, listTable, pageHead } from '#http/core/ui/admin-lists.ts'
+import {
+  resolveLastDay,
+  csvLinks,
+  dateRange,
+  emptyState,
+  listTable,
+  pageHead,
+} from '#http/core/ui/admin-lists.ts'
 import {
   hidden,
   mutedText,

@@ -20,7 +20,10 @@ const choiceQuery = z.object({
   by: groupingSchema.default('product'),
   sort: sortSchema.default('netSales'),
   direction: z.enum(['asc', 'desc']).default('desc'),
-  unsold: z.enum(['true', 'false']).default('true').describe('Whether to list the rows whose figures are all zero'),
+  unsold: z
+    .enum(['true', 'false'])
+    .default('true')
+    .describe('Whether to list the rows whose figures are all zero'),
 })
 /** The choice of a report's period, rows and sorting. */
 export type Choice = z.output<typeof choiceQuery>

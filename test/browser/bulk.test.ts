@@ -1,7 +1,7 @@
 /** Bulk changes of products in a real browser. */
 
 import { describe, expect, test } from 'vitest'
-import { stock } from '#test/fixtures/shop.ts'
+import { asAdmin, fetchFrom, stock } from '#test/fixtures/shop.ts'
 import { needs } from '#test/harness/requirements.ts'
 import type { Handle } from '#util/ids.ts'
 import { findings } from './axe.ts'
@@ -9,8 +9,17 @@ import { chromium } from './browser.ts'
 import { logInToAdmin, visitedShop } from './visited-shop.ts'
 
 describe('the product list', needs(chromium), () => {
-  const shop = visitedShop(stock)
-  const listTags = () => ['lamp', 'shirt', 'secret'].map((one) => shop.app.node.catalog.product(one as Handle)!.tags)
+  const shop = visitedShop(async (app) => {
+    await stock(app)
+    // The shirt's image is at another host, which the browser can't reach.
+    await fetchFrom(app, '/api/admin/products/shirt', {
+      method: 'PATCH',
+      headers: asAdmin,
+      json: { images: [] },
+    })
+  })
+  const listTags = () =>
+    ['lamp', 'shirt', 'secret'].map((one) => shop.app.node.catalog.product(one as Handle)!.tags)
 
   test('tags the products of a page on a phone, with accessible pages', async () => {
     const { page, errors } = await shop.visit({ viewport: { width: 390, height: 800 } })

@@ -1,8 +1,5 @@
 /** The admin page of a gift card, with its movements and the forms that correct, replace and close it. */
 
-import type { OrderId } from '#util/ids.ts'
-import type { AppContext } from '#http/core/context.ts'
-import { getCardState, type CardState } from '#features/gift-cards/filter.ts'
 import { pick } from 'es-toolkit/object'
 import { html } from 'hono/html'
 import { z } from 'zod'
@@ -14,9 +11,11 @@ import {
   cardsQuery,
 } from '#features/gift-cards/actions.ts'
 import { revealCode } from '#features/gift-cards/codes.ts'
+import { getCardState, type CardState } from '#features/gift-cards/filter.ts'
 import { originSchema, type GiftCard, type Movement } from '#features/gift-cards/node/gift-card.ts'
 import { giftCardsOf } from '#features/gift-cards/service.ts'
 import { hasPermission } from '#http/core/auth/roles.ts'
+import type { AppContext } from '#http/core/context.ts'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { checkForm, computeCommandId, check } from '#http/core/routes/input.ts'
 import { bestEffort, readForm, seeOther } from '#http/core/routes/page.ts'
@@ -42,6 +41,7 @@ import { InputTypes } from '#http/core/ui/forms/inputs.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { orderHref } from '#http/shop/orders/admin/components.ts'
+import type { OrderId } from '#util/ids.ts'
 
 /** The path of the list of cards. */
 export const listPath = '/admin/gift-cards'
@@ -106,17 +106,25 @@ async function movementsHtml({ shop, context }: AdminVisit, { id, currency }: Gi
   const { i18n, branding } = shop
   const page = check(cardsQuery, { cursor: context.req.query('cursor') }, 'query')
   const { items, next } = await giftCardsOf(shop).listMovements({ ...page, card: id })
-  const orders = await linkOrders(shop, items.flatMap(({ order }) => order ?? []))
+  const orders = await linkOrders(
+    shop,
+    items.flatMap(({ order }) => order ?? []),
+  )
   const rows = items.map(({ at, by, reason, order, reference = '', note, amount, balance }) => [
     withDetail(
       [t(movementLabels[reason]), order && [' · ', orders.get(order)]],
-      [branding.admin.time(at), by, note, reference.replace(generatedReference, '')].filter(Boolean).join(' · '),
+      [branding.admin.time(at), by, note, reference.replace(generatedReference, '')]
+        .filter(Boolean)
+        .join(' · '),
     ),
     formatSignedMoney(i18n, amount, currency),
     i18n.money(balance, currency),
   ])
   const heads = [t('Reason'), t('Amount'), t('card|Balance')]
-  return section(t('Movements'), [table('list amounts card-movements', heads, rows), nextPageLink(cardHref(id), {}, next)])
+  return section(t('Movements'), [
+    table('list amounts card-movements', heads, rows),
+    nextPageLink(cardHref(id), {}, next),
+  ])
 }
 
 /**
@@ -195,7 +203,8 @@ const editor = new Editor({
       body: (form, message) =>
         html`${breadcrumb(listPath, t('Gift cards'))}
         ${pageHead(html`${nameCard(card)} ${statusBadge(card)}`)} ${message} ${facts}
-        ${canWrite && card.status !== 'closed' && html`<div class="row card-actions">${actionsHtml(card)}</div>`} ${movements} ${canWrite && form}`,
+        ${canWrite && card.status !== 'closed' && html`<div class="row card-actions">${actionsHtml(card)}</div>`}
+        ${movements} ${canWrite && form}`,
     }
   },
 })

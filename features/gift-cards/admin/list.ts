@@ -1,13 +1,11 @@
 /** The admin's list of gift cards, the form that issues one, and their settings. */
 
-import { breadcrumb } from '#http/core/ui/admin-components.ts'
-import { figureHtml } from '#http/shop/dashboard/bars.ts'
-import { batchMax } from '#features/gift-cards/node/gift-card.ts'
-import { cardFilterQuery, listMatchingCards, type CardFilter } from '#features/gift-cards/filter.ts'
 import type { z } from '@hono/zod-openapi'
 import { html } from 'hono/html'
 import { issueCard, requireCard, cardsQuery } from '#features/gift-cards/actions.ts'
 import { cardExportQuery, exportCards } from '#features/gift-cards/export.ts'
+import { cardFilterQuery, listMatchingCards, type CardFilter } from '#features/gift-cards/filter.ts'
+import { batchMax } from '#features/gift-cards/node/gift-card.ts'
 import { giftCardsOf } from '#features/gift-cards/service.ts'
 import { hasPermission } from '#http/core/auth/roles.ts'
 import type { AppContext } from '#http/core/context.ts'
@@ -15,8 +13,20 @@ import { adminPage, nonEmptyQuery, type AdminVisit } from '#http/core/routes/adm
 import { checkQuery } from '#http/core/routes/input.ts'
 import { bestEffort, readForm, seeOther } from '#http/core/routes/page.ts'
 import { emailField } from '#http/core/routes/request-schemas.ts'
-import { actionMenu, filterTabs, headedView, listTable, pageHead, searchInput } from '#http/core/ui/admin-lists.ts'
-import { hidden, outlineLink, select, smallText,
+import { breadcrumb } from '#http/core/ui/admin-components.ts'
+import {
+  actionMenu,
+  filterTabs,
+  headedView,
+  listTable,
+  pageHead,
+  searchInput,
+} from '#http/core/ui/admin-lists.ts'
+import {
+  hidden,
+  outlineLink,
+  select,
+  smallText,
   buttonLink,
   nextPageLink,
   paragraph,
@@ -35,10 +45,21 @@ import { readTypedAmount } from '#http/core/ui/forms/numbers.ts'
 import { attempt } from '#http/core/ui/forms/submission.ts'
 import { linkTo, msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
+import { figureHtml } from '#http/shop/dashboard/bars.ts'
 import { giftCardSetting } from '#node/shop/catalog/gift-cards.ts'
 import { invalidField } from '#util/field-errors.ts'
 import { orderTotalMax } from '#util/money.ts'
-import { originLabels, stateLabels, cardHref, listPath, nameCard, noteInput, seeCode, statusBadge, toReference } from './card.ts'
+import {
+  originLabels,
+  stateLabels,
+  cardHref,
+  listPath,
+  nameCard,
+  noteInput,
+  seeCode,
+  statusBadge,
+  toReference,
+} from './card.ts'
 
 const settingsPath = '/admin/gift-card-settings'
 /** The parameters of the list's filter. */
@@ -113,7 +134,8 @@ async function listView(visit: AdminVisit, message: Content = ''): Promise<View>
     shop.i18n.money(card.balance, card.currency),
   ])
   const heads = [t('Gift card'), t('Date'), t('card|Origin'), t('Status'), t('card|Balance')]
-  const empty = next === null ? t('No gift cards found.') : t('Nothing so far. The next page searches older entries.')
+  const empty =
+    next === null ? t('No gift cards found.') : t('Nothing so far. The next page searches older entries.')
   const advice = t(
     'The imported codes of these cards count up, so whoever has one can guess the others. Open each card, replace its code, and give the new code to its holder.',
   )
@@ -146,8 +168,8 @@ async function search(visit: AdminVisit): Promise<View | Response> {
 /** Renders what takes the place of the form that issues a card, until the shop has confirmed their tax. */
 function unconfirmedHtml(): Html {
   const text = t('Before you issue your first card, confirm how your gift cards are taxed.')
-  return html`${breadcrumb(listPath, t('Gift cards'))} ${pageHead(t('Issue gift card'))} ${warningNotice(text)}
-  ${toolbar(buttonLink(settingsPath, t('Open the settings')))}`
+  return html`${breadcrumb(listPath, t('Gift cards'))} ${pageHead(t('Issue gift card'))}
+  ${warningNotice(text)} ${toolbar(buttonLink(settingsPath, t('Open the settings')))}`
 }
 
 function parseAmount({ node, i18n }: AppContext, typed: string, currency: string): number {

@@ -1,10 +1,10 @@
 /** The rules of one card, whoever asks: staff, a till or an order. */
 
-import { withValues, type Message } from '#util/message.ts'
 import { formatInstant, parseInstant } from '#node/core/log/outcome.ts'
 import { hasHold } from '#node/shop/orders/ledger/holds.ts'
 import { dayMs } from '#util/durations.ts'
 import type { LogIndex, OrderId } from '#util/ids.ts'
+import { withValues, type Message } from '#util/message.ts'
 import type { GiftCard, StoredCard } from './gift-card.ts'
 import type { GiftCardRows, NewMovement } from './gift-cards-table.ts'
 
@@ -46,9 +46,14 @@ export function describeRefusal(rows: GiftCardRows, card: StoredCard | null, cur
   const status = getStatus(rows, card)
   if (status === 'closed') return 'the gift card is closed'
   if (card.currency !== currency)
-    return withValues('the gift card is in {own}, and can’t pay in {currency}', { own: card.currency, currency })
+    return withValues('the gift card is in {own}, and can’t pay in {currency}', {
+      own: card.currency,
+      currency,
+    })
   if (status === 'frozen') return 'the gift card is frozen, because its purchase is disputed or unpaid'
-  return card.balance === 0 ? 'the gift card has no balance left' : 'the gift card’s balance is less than this amount'
+  return card.balance === 0
+    ? 'the gift card has no balance left'
+    : 'the gift card’s balance is less than this amount'
 }
 
 /** Returns when the seed of a code that is made or mailed at `at` is deleted. */

@@ -1,8 +1,8 @@
 /** The parts of the admin's lists. */
 
-import { Temporal } from '#util/temporal.ts'
-import { readDay } from '#http/core/values/dates.ts'
 import { html } from 'hono/html'
+import { readDay } from '#http/core/values/dates.ts'
+import { Temporal } from '#util/temporal.ts'
 import { tabs } from './admin-components.ts'
 import { buttonLink, notice, paragraph, table, textLink, type Cells } from './components.ts'
 import { toQueryString } from './format.ts'

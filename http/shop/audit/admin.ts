@@ -5,7 +5,8 @@ import type { AppContext } from '#http/core/context.ts'
 import { queryTextLengthMax } from '#http/core/limits.ts'
 import { adminPage, nonEmptyQuery } from '#http/core/routes/admin-page.ts'
 import { checkQuery } from '#http/core/routes/input.ts'
-import { resolveLastDay,
+import {
+  resolveLastDay,
   indexingNotice,
   dateRange,
   listTable,

@@ -1,14 +1,19 @@
 /** The list of discount codes and promotions, and their form. */
 
 import { html } from 'hono/html'
+import { z } from 'zod'
 import { hasPermission } from '#http/core/auth/roles.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { type AdminVisit, adminPage } from '#http/core/routes/admin-page.ts'
+import { check } from '#http/core/routes/input.ts'
 import { readForm } from '#http/core/routes/page.ts'
 import { unmatchedRevision } from '#http/core/routes/versions.ts'
 import { capitalize } from '#http/core/ui/admin-components.ts'
 import { searchForm, searchInput, listTable, headedView } from '#http/core/ui/admin-lists.ts'
 import {
+  finePrint,
+  hiddenWithKey,
+  postForm,
   badge,
   buttonLink,
   nextPageLink,
@@ -21,11 +26,12 @@ import {
 } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import { editPages, toRecordPaths } from '#http/core/ui/forms/editor.ts'
-import { pair, section, selectOptions } from '#http/core/ui/forms/fields.ts'
+import { type Content, pair, section, selectOptions } from '#http/core/ui/forms/fields.ts'
 import { readTrimmed } from '#http/core/ui/forms/form-input.ts'
 import { doneNotice } from '#http/core/ui/forms/form-page.ts'
 import { Invalid, parseInputs } from '#http/core/ui/forms/input.ts'
 import { createInputs } from '#http/core/ui/forms/inputs.ts'
+import { runAction } from '#http/core/ui/forms/submission.ts'
 import { msg, t, tLink } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import {
@@ -37,7 +43,7 @@ import {
   type DiscountStatus,
 } from '#node/shop/discounts/discount.ts'
 import { truncate } from '#util/unicode.ts'
-import { pathCode } from './actions.ts'
+import { createPromotion, switchDiscount, pathCode } from './actions.ts'
 import { findObstacle, obstacleTexts } from './dependencies.ts'
 import { describeUnsaved, describeValue, listConditions, summarize } from './describe.ts'
 import { giftLengthMax, suggestGifts } from './gifts.ts'
@@ -62,8 +68,30 @@ function statusBadge(shop: AppContext, discount: Discount): Html {
   return html`${badge(t(label), style)} ${obstacle && smallText(t(obstacleTexts[obstacle]))}`
 }
 
-function discountRow(shop: AppContext, discount: Discount): (Html | string)[] {
-  const { code, title, isAutomatic, uses, usesMax } = discount
+function discountHref({ code }: Discount): string {
+  return `${path}/${encodeURIComponent(code)}`
+}
+
+/** Returns what staff call a discount: a promotion's title, or else the code. */
+function nameDiscount({ title, code }: Discount): string {
+  return title ?? code
+}
+
+/** Renders the switch of a row. It sends the wanted state, so that a double click does not switch it back. */
+function switchHtml(discount: Discount, listQuery: string): Html {
+  const { isEnabled } = discount
+  const button = html`<button
+    class="switch"
+    role="switch"
+    aria-checked="${String(isEnabled)}"
+    aria-label="${t('{name} is enabled', { name: nameDiscount(discount) })}"
+  ></button>`
+  const fields = hiddenWithKey({ enabled: String(!isEnabled) })
+  return postForm(`${discountHref(discount)}/enabled${listQuery}`, [fields, button], 'needs-write')
+}
+
+function discountRow(shop: AppContext, discount: Discount, listQuery: string): (Html | string)[] {
+  const { isAutomatic, uses, usesMax } = discount
   const group = shop.node.groups.find(discount.group)
   const conditions = [
     isAutomatic && t('automatic'),
@@ -73,7 +101,8 @@ function discountRow(shop: AppContext, discount: Discount): (Html | string)[] {
     .filter(Boolean)
     .join(' · ')
   return [
-    html`${textLink(`${path}/${encodeURIComponent(code)}`, code)}${title && smallText(title)}`,
+    switchHtml(discount, listQuery),
+    textLink(discountHref(discount), nameDiscount(discount)),
     withDetail(capitalize(describeValue(shop, discount)), capitalize(conditions)),
     statusBadge(shop, discount),
     usesMax === null ? String(uses) : t('{count} of {total}', { count: uses, total: usesMax }),
@@ -92,12 +121,12 @@ async function findDiscounts({ node: { discounts } }: AppContext, prefix: string
 }
 
 /** Renders the list of discounts. */
-async function listView(visit: AdminVisit): Promise<View> {
+async function listView(visit: AdminVisit, message: Content = ''): Promise<View> {
   const { shop, context } = visit
   const { q = '', cursor = '' } = context.req.query()
   const limit = (text: string): string => truncate(text, discountCodeLengthMax)
   const { items, next } = await findDiscounts(shop, limit(normalizeCode(limit(q))), limit(cursor))
-  const rows = items.map((discount) => discountRow(shop, discount))
+  const rows = items.map((discount) => discountRow(shop, discount, toQueryString({ q, cursor })))
   const isFiltered = q + cursor !== ''
   const searchField = searchInput(q, {
     placeholder: t('Code starts with'),
@@ -116,17 +145,23 @@ async function listView(visit: AdminVisit): Promise<View> {
   return headedView(
     t('Discounts'),
     [
-      doneNotice(visit, msg('Discount')),
+      message ||
+        doneNotice(visit, msg('Discount'), { on: msg('Discount enabled.'), off: msg('Discount disabled.') }),
       (rows.length > 20 || isFiltered) && search,
-      listTable('list amounts discounts', [t('Code'), t('Discount'), t('Status'), t('Uses')], rows, empty),
+      listTable(
+        'list amounts discounts',
+        ['', t('Code or title'), t('Discount'), t('Status'), t('Uses')],
+        rows,
+        empty,
+      ),
       nextPageLink(path, { q }, next),
     ],
     actions,
   )
 }
 
-function linkHtml({ shopUrl }: AppContext, { code, isAutomatic }: Discount): Html | '' {
-  if (isAutomatic) return ''
+function linkHtml({ shopUrl }: AppContext, { code, isAutomatic }: Discount): Html {
+  if (isAutomatic) return finePrint(t('Exports and the API call this promotion {code}.', { code }))
   const url = `${shopUrl}/discount/${encodeURIComponent(code)}`
   return html`<p class="breakable">${t('This link enters the code for the shopper:')} <code>${url}</code></p>`
 }
@@ -175,21 +210,27 @@ const formPages = editPages({
   initial: ({ context }) => ({
     value: { value: { type: 'percent' }, isEnabled: true, isAutomatic: context.req.query('automatic') },
   }),
-  inputs: (input, { shop, stored }) => createDiscountInputs(input, shop, stored?.value),
+  inputs: (input, { shop, stored }) => ({
+    key: input.idempotencyKey(),
+    ...createDiscountInputs(input, shop, stored?.value),
+  }),
   // Pass the expected revision. For a new discount that is 0, which means "create", and fails if the code
   // already exists. For an edit, replace a missing or zero revision with `unmatchedRevision`, so that the
   // save fails as a conflict.
-  save: (discount, { shop, stored, revision }) =>
-    shop.node.discounts.put(discount, stored ? revision || unmatchedRevision : 0),
+  async save({ key, code, ...fields }, { shop, stored, revision }) {
+    if (code === '') await createPromotion(shop, fields, key)
+    else await shop.node.discounts.put({ ...fields, code }, stored ? revision || unmatchedRevision : 0)
+  },
   remove: ({ shop, context }, revision) =>
     shop.node.discounts.delete(pathCode(context), revision || unmatchedRevision),
   layout: (fields, { stored, ...visit }) => ({
-    title: stored?.value.code ?? t('Add discount'),
+    title: stored ? nameDiscount(stored.value) : t('Add discount'),
     badge: stored ? html`${statusBadge(visit.shop, stored.value)} ${usesHtml(visit, stored.value)}` : '',
     listLabel: t('Discounts'),
     deleteWarning: msg('Orders that used it keep their discount.'),
     fields: [
       section(t('Discount'), [
+        fields.key,
         fields.isAutomatic,
         fields.code,
         stored ? linkHtml(visit.shop, stored.value) : '',
@@ -197,7 +238,12 @@ const formPages = editPages({
         fields.title,
         fields.value,
       ]),
-      section(t('Products'), [fields.collections, fields.exceptCollections, fields.excludesReduced]),
+      section(t('Products'), [
+        fields.products,
+        fields.collections,
+        fields.exceptCollections,
+        fields.excludesReduced,
+      ]),
       section(t('Conditions'), [
         pair(fields.subtotalMin, fields.quantityMin, fields.usesMax),
         fields.isOncePerCustomer,
@@ -229,12 +275,26 @@ const formPages = editPages({
   }),
 })
 
+const switchForm = z.object({ enabled: z.enum(['true', 'false']) })
+
+async function switchPage(visit: AdminVisit): Promise<View | Response> {
+  const { shop, context } = visit
+  const { q, cursor } = context.req.query()
+  const apply = async (): Promise<string> => {
+    const isEnabled = check(switchForm, await readForm(context), 'form').enabled === 'true'
+    await switchDiscount(shop, context, isEnabled)
+    return path + toQueryString({ q, cursor, done: isEnabled ? 'on' : 'off' })
+  }
+  return await runAction(visit, apply, listView)
+}
+
 /**
  * The admin pages that list, add, edit and delete discounts. The paths `/new` and `/summary` can't clash with
  * a code, because codes are upper case.
  */
 export const discountPages = [
-  adminPage('discounts:read').get(path, listView),
+  adminPage('discounts:read').get(path, (visit) => listView(visit)),
+  adminPage('discounts:write').post(`${path}/:code/enabled`, switchPage),
   adminPage('discounts:read').post(summaryPath, respondWithSummary),
   ...formPages,
 ]

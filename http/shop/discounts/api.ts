@@ -24,6 +24,7 @@ import {
   unmatchedRevision,
 } from '#http/core/routes/versions.ts'
 import {
+  promotionProductsMax,
   discountCodeLengthMax,
   discountCollectionsMax,
   discountStatuses,
@@ -93,7 +94,18 @@ const discountBody = z.strictObject({
     .max(discountCollectionsMax)
     .nullable()
     .default(null)
-    .describe('The handles of the collections whose products it covers. Null for all products'),
+    .describe(
+      'The handles of the collections whose products it covers. Null for all products, unless it has `products`',
+    ),
+  products: z
+    .array(z.string())
+    .min(1)
+    .max(promotionProductsMax)
+    .nullable()
+    .optional()
+    .describe(
+      'Only for a promotion. The handles of the products that it covers, beside those of `collections`. If omitted, they stay. Null for none',
+    ),
   exceptCollections: z
     .array(z.string())
     .min(1)
@@ -146,6 +158,7 @@ const discountResponse = responseObject('Discount', {
   usesMax: z.int().nullable(),
   oncePerCustomer: z.boolean(),
   collections: z.array(z.string()).nullable(),
+  products: z.array(z.string()).optional(),
   exceptCollections: z.array(z.string()).optional(),
   group: z.string().optional().describe('The id of the customer group whose members get the promotion'),
   excludesReduced: z.boolean(),
@@ -182,8 +195,17 @@ function toResult(shop: AppContext, discount: Discount, headers: HeaderList = {}
  */
 function toFields(shop: AppContext, code: string, body: z.output<typeof discountBody>): DiscountFields {
   const { enabled, oncePerCustomer, uses: _uses, status: _status, obstacle: _obstacle, ...rest } = body
-  const { collections, exceptCollections, group, excludesReduced, automatic, title, quantityMin, ...fields } =
-    rest
+  const {
+    collections,
+    products,
+    exceptCollections,
+    group,
+    excludesReduced,
+    automatic,
+    title,
+    quantityMin,
+    ...fields
+  } = rest
   const known = listShopMethods(shop)
   const named = (body.value.type === 'free-shipping' && body.value.methods) || []
   const unknown = named.findIndex((name) => !known.includes(name))
@@ -192,6 +214,7 @@ function toFields(shop: AppContext, code: string, body: z.output<typeof discount
   if (missing >= 0) throw invalidField(`collections.${missing}`, 'there is no such collection')
   const scope = omitUndefined({
     collections: collections ? [...new Set(collections)] : undefined,
+    products: products ? [...new Set(products)] : undefined,
     exceptCollections: exceptCollections ? [...new Set(exceptCollections)] : undefined,
     group: group ?? undefined,
     excludesReduced: excludesReduced || undefined,

@@ -1,4 +1,4 @@
-/** What a discount depends on: its gift, its collections and its shipping methods. */
+/** What a discount depends on: its gift, its products, its collections and its shipping methods. */
 
 import type { AppContext } from '#http/core/context.ts'
 import { bestEffort } from '#http/core/routes/page.ts'
@@ -7,11 +7,12 @@ import { usages, type Deletable } from '#http/core/ui/usages.ts'
 import { toCollectionQuery } from '#node/shop/collections/collection.ts'
 import type { DiscountFields } from '#node/shop/discounts/discount.ts'
 import { listMethodNames } from '#node/shop/quotes/shipping.ts'
-import type { VariantId } from '#util/ids.ts'
+import type { Handle, VariantId } from '#util/ids.ts'
 
 /** The reasons why a discount gives nothing, by their names in the API, each with its text for staff. */
 export const obstacleTexts = {
   'no-products': msg('Its collections were deleted, or have no active product.'),
+  'products-inactive': msg('Its products were deleted, or are not active.'),
   'no-shipping-method': msg('Its shipping methods were renamed or deleted.'),
   'gift-deleted': msg('The gift was deleted.'),
   'gift-archived': msg('The gift is archived.'),
@@ -43,9 +44,13 @@ function hasProducts({ node }: AppContext, handle: string): boolean {
 /** Returns why no order can get anything from a discount, or null if one can. */
 export function findObstacle(
   shop: AppContext,
-  { value, collections }: Pick<DiscountFields, 'value' | 'collections'>,
+  { value, collections, products }: Pick<DiscountFields, 'value' | 'collections' | 'products'>,
 ): Obstacle | null {
-  if (collections?.some((handle) => hasProducts(shop, handle)) === false) return 'no-products'
+  const coversAny =
+    products?.some((handle) => shop.node.catalog.productStatus(handle as Handle) === 'active') ||
+    collections?.some((handle) => hasProducts(shop, handle))
+  if (!coversAny && products) return 'products-inactive'
+  if (!coversAny && collections) return 'no-products'
   if (value.type === 'gift') return findGiftObstacle(shop, value.variant)
   if (value.type !== 'free-shipping' || value.methods === undefined) return null
   const known = listShopMethods(shop)
@@ -56,10 +61,11 @@ async function listCodes({ node }: AppContext, { kind, handle }: Deletable): Pro
   if (kind === 'pages') return []
   // Every node has the promotions, but only a voter can name the codes too.
   const all = kind === 'collections' ? await bestEffort(node.discounts.listNaming(handle)) : null
-  const uses = ({ value, collections }: DiscountFields): boolean =>
+  const uses = ({ value, collections, products = [] }: DiscountFields): boolean =>
     kind === 'collections'
       ? collections?.includes(handle) === true
-      : value.type === 'gift' && node.catalog.variant(value.variant)?.handle === handle
+      : products.includes(handle) ||
+        (value.type === 'gift' && node.catalog.variant(value.variant)?.handle === handle)
   return (
     all ??
     node.discounts
@@ -69,7 +75,7 @@ async function listCodes({ node }: AppContext, { kind, handle }: Deletable): Pro
   )
 }
 
-/** Names the discounts that cover a collection, or give a product away. */
+/** Names the discounts that cover a collection, or name a product. */
 export const discountUsages = usages.fill({
   list: async (shop, target) =>
     (await listCodes(shop, target)).map((code) => t('the discount {code}', { code })),

@@ -5,6 +5,7 @@ import { formatMoney } from '#http/core/ui/forms/numbers.ts'
 import { getAdminLanguage, t } from '#http/core/ui/i18n/admin.ts'
 import { toDay, toLastDay } from '#http/core/ui/i18n/days.ts'
 import type { DiscountFields } from '#node/shop/discounts/discount.ts'
+import type { Handle } from '#util/ids.ts'
 import { listShopMethods } from './dependencies.ts'
 
 const dayStyle = { dateStyle: 'medium', timeZone: 'UTC' } as const
@@ -38,15 +39,29 @@ export function nameCollection({ node }: AppContext, handle: string): string {
   )
 }
 
+/** How many products a description names before it counts the rest. */
+const productsNamedMax = 3
+
+function nameProducts({ node }: AppContext, handles: readonly string[] = []): string[] {
+  const names = handles
+    .slice(0, productsNamedMax)
+    .map((name) => node.catalog.product(name as Handle)?.title ?? t('{name} (deleted)', { name }))
+  const count = handles.length - names.length
+  return count > 0 ? [...names, t('{count} more', { count })] : names
+}
+
 /** Returns a discount's conditions, each as a part of a sentence. */
 export function listConditions(shop: AppContext, discount: Omit<DiscountFields, 'code'>): string[] {
   const { subtotalMin, quantityMin, isOncePerCustomer, startsAt, endsAt, collections } = discount
   const { timeZone } = shop.i18n
   const format = (day: string): string => new Date(day).toLocaleDateString(getAdminLanguage(), dayStyle)
-  const names = collections?.map((handle) => nameCollection(shop, handle)).join(', ')
+  const names = [
+    ...(collections ?? []).map((handle) => nameCollection(shop, handle)),
+    ...nameProducts(shop, discount.products),
+  ].join(', ')
   const excepted = discount.exceptCollections?.map((handle) => nameCollection(shop, handle)).join(', ')
   return [
-    names !== undefined && t('only for {names}', { names }),
+    names !== '' && t('only for {names}', { names }),
     excepted !== undefined && t('not for {names}', { names: excepted }),
     discount.excludesReduced && t('not for reduced items'),
     quantityMin !== undefined && t('when they buy at least {count}', { count: quantityMin }),

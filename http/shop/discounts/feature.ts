@@ -1,6 +1,7 @@
 import { defineFeature } from '#http/core/feature.ts'
 import { appendTo } from '#http/core/ui/assets/sources.ts'
 import { msg } from '#http/core/ui/i18n/admin.ts'
+import { catalogFeature } from '#http/shop/catalog/feature.ts'
 import { quotesFeature } from '#http/shop/quotes/feature.ts'
 import { discountPages } from './admin.ts'
 import { discountRoutes, discountEvents } from './api.ts'
@@ -9,7 +10,7 @@ import { discountLink } from './link.ts'
 
 /** Discount codes and promotions. */
 export const discountsFeature = defineFeature({
-  needs: [quotesFeature],
+  needs: [catalogFeature, quotesFeature],
   routes: [discountRoutes, discountPages, discountLink],
   menu: [{ section: 'products', position: 40, href: '/admin/discounts', label: msg('Discounts') }],
   fills: [discountUsages],

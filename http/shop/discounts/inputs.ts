@@ -12,11 +12,14 @@ import {
   type Choice,
   type FormValues,
 } from '#http/core/ui/forms/fields.ts'
+import { readTrimmed } from '#http/core/ui/forms/form-input.ts'
 import { Input, Invalid } from '#http/core/ui/forms/input.ts'
 import type { InputTypes } from '#http/core/ui/forms/inputs.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import { toDay, toLastDay, toStartOfDay } from '#http/core/ui/i18n/days.ts'
+import { productsInput } from '#http/shop/catalog/admin/products-input.ts'
 import {
+  promotionProductsMax,
   discountCodeLengthMax,
   discountCollectionsMax,
   normalizeCode,
@@ -215,9 +218,30 @@ function codeInput(input: InputTypes) {
   const options = {
     lengthMax: discountCodeLengthMax,
     missing: t('Enter a code.'),
-    hint: t('Such as WELCOME10. Case and spaces do not matter. A promotion’s code is only a name for staff.'),
+    hint: t('Such as WELCOME10. Case and spaces do not matter.'),
   }
-  return input.text(t('Code'), options).refine(normalizeCode)
+  // A promotion needs no code. It gets one from `createPromotion`.
+  return input
+    .text(t('Code'), options)
+    .refine(normalizeCode)
+    .onlyIf((typed) => !isPromotion(typed) || readTrimmed(typed, 'code') !== '')
+    .convert(
+      (code) => code ?? '',
+      (code) => code,
+    )
+}
+
+function namedProductsInput(shop: AppContext, kept: readonly string[] | undefined) {
+  const label = t('Only these products')
+  const hint = t(
+    'One on each line: its title, its link or its URL handle. They add to any collections below.',
+  )
+  return productsInput(shop, { countMax: promotionProductsMax, kept, label, hint }).convert<
+    string[] | undefined
+  >(
+    (handles) => (handles.length === 0 ? undefined : handles),
+    (handles) => handles ?? [],
+  )
 }
 
 /** Returns the inputs of a discount's form. `stored` is undefined for a new discount. */
@@ -244,10 +268,11 @@ export function createDiscountInputs(input: InputTypes, shop: AppContext, stored
         name: 'collections',
         prefix: 'collection.',
         label: t('Only these collections'),
-        hint: t('Choose none to cover all products.'),
+        hint: t('With nothing chosen, it covers all products.'),
       },
       stored?.collections,
     ),
+    products: forPromotion(namedProductsInput(shop, stored?.products)),
     exceptCollections: forPromotion(exceptionsInput(shop)),
     group: forPromotion(groupInput(input, shop)),
     excludesReduced: flagInput(

@@ -3,11 +3,13 @@ import { z } from 'zod'
 import type { Command, Observer } from '#node/core/log/commands.ts'
 import type { ApplyOutcome } from '#node/core/log/outcome.ts'
 import { command, failed, staleRevision, succeeded } from '#node/core/module.ts'
+import { observeProductRenames } from '#node/shop/catalog/renames.ts'
 import { collectionRecords } from '#node/shop/collections/collection.ts'
 import { groupsLevel } from '#node/shop/groups/group.ts'
 import { writeRecords, type RecordsWrite } from '#node/shop/records/commands.ts'
 import { largeSettingSizeBytesMax } from '#node/shop/records/stored-size.ts'
 import { watch, type Describe } from '#util/audit.ts'
+import type { Handle } from '#util/ids.ts'
 import { withValues, type Message } from '#util/message.ts'
 import { describeUnknownField, findUnknownField } from '#util/stored.ts'
 import {
@@ -57,9 +59,13 @@ function reject(message: Message, path = 'automatic'): ApplyOutcome<never> {
   return failed('invalid-request', message, { errors: [{ path, message }] })
 }
 
-/** Checks that a discount may have its group and its excepted collections, and that those exist. */
-function checkKeptFields(rows: DiscountRows, fields: DiscountFields): ApplyOutcome<never> | null {
-  const { group, exceptCollections = [] } = fields
+/** Checks that a discount may have its group, products and excepted collections, and that those exist. */
+function checkKeptFields(
+  rows: DiscountRows,
+  fields: DiscountFields,
+  before: Discount | null,
+): ApplyOutcome<never> | null {
+  const { group, products = [], exceptCollections = [] } = fields
   if (keptFields.every((name) => fields[name] === undefined)) return null
   if (!rows.supports({ level: groupsLevel }))
     return failed('conflict', 'this can be saved only after the upgrade is finalized')
@@ -67,7 +73,12 @@ function checkKeptFields(rows: DiscountRows, fields: DiscountFields): ApplyOutco
     return reject('is only for a promotion, which applies automatically', findPromotionField(fields))
   if (group !== undefined && rows.groups.find(group) === undefined)
     return reject('there is no such customer group', 'group')
-  return exceptCollections.some((handle) => rows.records.getHead(collectionRecords.kind, handle) === null)
+  // Accept a stored product even if it was deleted, so that staff can still change the promotion.
+  const added = products.filter((handle) => !before?.products?.includes(handle))
+  const handle = added.find((one) => rows.products.status(one as Handle) === null)
+  if (handle !== undefined)
+    return reject(withValues('there is no product “{handle}”', { handle }), 'products')
+  return exceptCollections.some((one) => rows.records.getHead(collectionRecords.kind, one) === null)
     ? reject('there is no such collection', 'exceptCollections')
     : null
 }
@@ -144,7 +155,7 @@ export const putDiscount = command('discount.put', {
     const rejection =
       checkRevision(before, revision) ??
       checkKnownFields(before) ??
-      checkKeptFields(rows, fields) ??
+      checkKeptFields(rows, fields, before) ??
       checkAutomatic(rows, fields, before) ??
       checkCollections(rows, fields)
     if (rejection !== null) return rejection
@@ -170,14 +181,13 @@ export const deleteDiscount = command('discount.delete', {
 })
 
 /**
- * Observes commands that rename a collection, and updates the collection's handle in all discounts that refer
+ * Observes commands that rename a collection or a product, and updates its handle in all discounts that refer
  * to it, in the same log entry.
  */
-export function observeCollections(
-  rows: DiscountRows,
-  { body }: Command,
-): ReturnType<Observer<DiscountRows>> {
-  if (body.kind !== writeRecords.kind) return null
+export function observeRenames(rows: DiscountRows, observed: Command): ReturnType<Observer<DiscountRows>> {
+  const { body } = observed
+  if (body.kind !== writeRecords.kind)
+    return observeProductRenames(observed, (from, to, index) => rows.discounts.renameProduct(from, to, index))
   return (_result, index) => {
     for (const { kind, id, previousId } of (body as typeof body & RecordsWrite).changes)
       if (kind === collectionRecords.kind && previousId !== undefined)

@@ -83,6 +83,8 @@ export const discountCollectionsMax = 50
  * them in one log entry.
  */
 export const discountsWithCollectionsMax = 1_000
+/** The most single products that one promotion can name. */
+export const promotionProductsMax = 100
 /** The most promotions for everybody, including expired ones. Each is tried whenever a cart is priced. */
 export const automaticDiscountsMax = 25
 /** The most promotions of one group, beside those for everybody. */
@@ -110,7 +112,7 @@ export const discountFieldsSchema = z.object({
    * session or e-mail address.
    */
   isOncePerCustomer: z.boolean(),
-  /** The handles of the collections whose products it covers. Absent for all products. */
+  /** The handles of the collections whose products it covers. Without `products` too, it covers all. */
   collections: handlesSchema.optional(),
   /** Set if the discount does not apply to items that already cost less than their regular price. */
   excludesReduced: z.literal(true).optional(),
@@ -127,6 +129,11 @@ export const discountFieldsSchema = z.object({
   group: groupIdSchema.optional(),
   /** The handles of the collections whose products the promotion never covers, such as books at fixed prices. */
   exceptCollections: handlesSchema.optional(),
+  /**
+   * The handles of the products that the promotion covers, beside those of its `collections`. The handle of a
+   * deleted product stays, because an empty list would cover all products.
+   */
+  products: z.array(text().min(1).max(255)).min(1).max(promotionProductsMax).optional(),
 })
 /** The fields of a discount that staff set. */
 export type DiscountFields = z.infer<typeof discountFieldsSchema>
@@ -135,7 +142,7 @@ export type DiscountFields = z.infer<typeof discountFieldsSchema>
  * The fields that narrow a promotion, and that older programs don't know. A change that omits such a field
  * keeps it, or an older program would give the trade's price to everybody.
  */
-export const keptFields = ['group', 'exceptCollections'] as const
+export const keptFields = ['group', 'exceptCollections', 'products'] as const
 /** One of `keptFields`. */
 export type KeptField = (typeof keptFields)[number]
 

@@ -191,6 +191,15 @@ export class DiscountTable extends PublishingTable<typeof discountEventTypes> {
     }
   }
 
+  /** Changes a product's handle in the promotions that name it. */
+  renameProduct(from: string, to: string, index: LogIndex): void {
+    for (const { code } of this.listAutomatic().filter(({ products }) => products?.includes(from))) {
+      const { id: _id, revision: _revision, uses: _uses, ...fields } = this.get(code)!
+      const products = new Set(fields.products!.map((handle) => (handle === from ? to : handle)))
+      this.put({ ...fields, products: [...products] }, index)
+    }
+  }
+
   delete(code: string, index: LogIndex): void {
     this.connection.run('DELETE FROM discounts WHERE code = ?', code)
     this.#publish(code, index)

@@ -4,7 +4,7 @@ import { collectionsModule } from '#node/shop/collections/module.ts'
 import { groupsModule } from '#node/shop/groups/module.ts'
 import { recordsModule } from '#node/shop/records/module.ts'
 import { settingsModule } from '#node/shop/settings/module.ts'
-import { deleteDiscount, observeCollections, putDiscount } from './commands.ts'
+import { deleteDiscount, observeRenames, putDiscount } from './commands.ts'
 import { discountSchema } from './discount.ts'
 import { DiscountTable, discountEventTypes } from './discounts-table.ts'
 import { createDiscountService } from './discounts.ts'
@@ -40,7 +40,7 @@ export const discountsModule = defineModule({
     discounts: new DiscountTable(database, rows, rows.events.createAppender(discountEventTypes)),
   }),
   commands: [putDiscount, deleteDiscount],
-  observe: observeCollections,
+  observe: observeRenames,
   events: {
     types: discountEventTypes,
     payload: {

@@ -106,7 +106,15 @@ function createMemberFinder(rows: ScopeRows, items: readonly (Item | null)[], fi
   return (handle: string): bigint => found.getOrInsertComputed(handle, find)
 }
 
-type Limits = Pick<DiscountFields, 'collections' | 'exceptCollections' | 'excludesReduced'>
+/** Returns, by the handle of each product, the set of its items. */
+function groupByHandle(items: readonly (Item | null)[]): Map<string, bigint> {
+  const groups = new Map<string, bigint>()
+  for (const [index, item] of items.entries())
+    if (item) groups.set(item.product.handle, (groups.get(item.product.handle) ?? 0n) | (1n << BigInt(index)))
+  return groups
+}
+
+type Limits = Pick<DiscountFields, 'collections' | 'products' | 'exceptCollections' | 'excludesReduced'>
 
 /** Decides which of a cart's lines each discount covers. */
 export type Scope<Line> = {
@@ -138,12 +146,20 @@ export function createScope<Line extends ScopeLine>(
   rows.products.preload(lines)
   let read: readonly (Item | null)[] | undefined
   let findMembers: ((handle: string) => bigint) | undefined
-  const listCovered = ({ collections, exceptCollections, excludesReduced }: Limits): readonly Line[] => {
-    if (collections === undefined && exceptCollections === undefined && !excludesReduced) return lines
+  let byHandle: ReadonlyMap<string, bigint> | undefined
+  const listCovered = ({
+    collections,
+    products,
+    exceptCollections,
+    excludesReduced,
+  }: Limits): readonly Line[] => {
+    const isForAll = collections === undefined && products === undefined
+    if (isForAll && exceptCollections === undefined && !excludesReduced) return lines
     const items = (read ??= readItems(rows, lines, currency))
-    let members = collections === undefined ? (1n << BigInt(lines.length)) - 1n : 0n
+    let members = isForAll ? (1n << BigInt(lines.length)) - 1n : 0n
     findMembers ??= createMemberFinder(rows, items, filters)
     for (const handle of collections ?? []) members |= findMembers(handle)
+    for (const handle of products ?? []) members |= (byHandle ??= groupByHandle(items)).get(handle) ?? 0n
     for (const handle of exceptCollections ?? []) members &= ~findMembers(handle)
     const digits = members.toString(2)
     return lines.filter((_line, index) => {

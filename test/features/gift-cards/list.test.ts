@@ -1,10 +1,10 @@
 /** What the admin's pages say about gift cards. */
 
-import type { OrderId } from '#util/ids.ts'
-import { giftCardsModule } from '#features/gift-cards/node/module.ts'
 import { expect, test } from 'vitest'
+import { giftCardsModule } from '#features/gift-cards/node/module.ts'
 import { stockedShop } from '#test/fixtures/shop.ts'
 import { AdminClient } from '#test/http/admin-client.ts'
+import type { OrderId } from '#util/ids.ts'
 import { issue, order, startCardShop, toWords } from './card-shop.ts'
 
 /** Starts a shop with a card that has a balance, one that an order has used up, and a closed one. */
@@ -20,7 +20,8 @@ async function setUp() {
 test('the list sums the balances, and it and its export have the cards of the filter', async () => {
   const { clerk, cards } = await setUp()
   expect(toWords(await clerk.get('/admin/gift-cards'))).toContain('Open balance €50.00')
-  const listShown = (text: string) => Object.entries(cards).flatMap(([state, { id }]) => (text.includes(id) ? state : []))
+  const listShown = (text: string) =>
+    Object.entries(cards).flatMap(([state, { id }]) => (text.includes(id) ? state : []))
   for (const state of Object.keys(cards)) {
     const { text } = await clerk.get(`/admin/gift-cards?state=${state}&limit=1`)
     expect(listShown(text)).toEqual([state])
@@ -42,7 +43,8 @@ test('a movement names its order and a till’s reference, but no reference that
 
 test('a card that can’t pay says why', async () => {
   const { app, clerk, cards, id } = await setUp()
-  const pay = async ({ code }: { code: string }) => toWords(await clerk.post(`/admin/orders/${id}/gift-card`, { code }))
+  const pay = async ({ code }: { code: string }) =>
+    toWords(await clerk.post(`/admin/orders/${id}/gift-card`, { code }))
   expect(await pay(cards.closed)).toContain('The gift card is closed.')
   expect(await pay(cards.used)).toContain('The gift card has no balance left.')
   const spend = (amount: number, currency: string) =>

@@ -4,7 +4,8 @@ import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import { adminPage, nonEmptyQuery, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { checkQuery } from '#http/core/routes/input.ts'
-import { resolveLastDay,
+import {
+  resolveLastDay,
   searchInput,
   emptyState,
   exportLinks,

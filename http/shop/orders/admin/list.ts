@@ -9,7 +9,8 @@ import { bestEffort, seeOther } from '#http/core/routes/page.ts'
 import { getQueryValues } from '#http/core/routes/query.ts'
 import { staleHeaders } from '#http/core/routes/response-schemas.ts'
 import { tabs } from '#http/core/ui/admin-components.ts'
-import { resolveLastDay,
+import {
+  resolveLastDay,
   actionMenu,
   indexingNotice,
   searchInput,
@@ -389,7 +390,9 @@ async function ordersView(visit: AdminVisit): Promise<View | Response> {
   if (Object.keys(context.req.query()).length === 0)
     return seeOther(shop, listHref(restoreFilter(shop.cookies.read(context, filterCookie))))
   const given = Object.fromEntries(
-    Object.entries(resolveLastDay(nonEmptyQuery(context))).filter(([name]) => !Object.hasOwn(doneMessages, name)),
+    Object.entries(resolveLastDay(nonEmptyQuery(context))).filter(
+      ([name]) => !Object.hasOwn(doneMessages, name),
+    ),
   )
   const [found, counts] = await Promise.all([
     shop.node.orders.list(toListQuery(shop, staff, given)),

@@ -156,7 +156,9 @@ function moveBefore(rates: readonly ShippingRate[], name: string, before: string
 
 function listView({ shop }: AdminVisit, message: Content): View {
   const settings = shop.node.quotes.checkoutSettings
-  const zones = Map.groupBy(settings.shippingRates, (rate) => isPickupForAll(rate) ? 'pickup' : rate.countries.toSorted().join())
+  const zones = Map.groupBy(settings.shippingRates, (rate) =>
+    isPickupForAll(rate) ? 'pickup' : rate.countries.toSorted().join(),
+  )
   const intro =
     zones.size === 0
       ? t(
@@ -280,7 +282,11 @@ const shippingFormPages = editPages({
     intro: [countryReminder(shop.node.quotes.checkoutSettings), classesNotice(shop, stored?.value)],
     fields: [
       section(t('Method and price'), [fields.name, pair(fields.price, fields.freeFrom), fields.pickup]),
-      section(t('Countries'), fields.countries, t('A pickup needs none. It is then offered to shoppers from every country.')),
+      section(
+        t('Countries'),
+        fields.countries,
+        t('A pickup needs none. It is then offered to shoppers from every country.'),
+      ),
       section(
         t('Regions and postal codes'),
         pair(fields.only, fields.except),

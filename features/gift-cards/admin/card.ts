@@ -35,7 +35,7 @@ import {
 } from '#http/core/ui/components.ts'
 import { formatSignedMoney } from '#http/core/ui/format.ts'
 import { Editor } from '#http/core/ui/forms/editor.ts'
-import { field, section, untitledSection } from '#http/core/ui/forms/fields.ts'
+import { field, section } from '#http/core/ui/forms/fields.ts'
 import { confirmButton } from '#http/core/ui/forms/form-page.ts'
 import { InputTypes } from '#http/core/ui/forms/inputs.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
@@ -135,15 +135,13 @@ async function factsHtml({ shop, staff }: AdminVisit, card: GiftCard): Promise<H
   const { id, origin, balance, currency, recipient, sendAt } = card
   const isUnsent = origin === 'credited' && !shop.node.mail.isConfigured()
   const code = isUnsent && hasPermission(staff, 'payments:write') ? await revealCode(shop, id) : null
-  return untitledSection(
-    factList('facts', [
-      [t('card|Balance'), shop.i18n.money(balance, currency)],
-      [t('card|Origin'), `${t(originLabels[origin])}, ${shop.branding.admin.day(card.issuedAt)}`],
-      code !== null && [t('Code to hand over'), code],
-      recipient !== undefined && [t('Email'), recipient.email],
-      sendAt !== undefined && [t('To be sent on'), shop.branding.admin.day(sendAt)],
-    ]),
-  )
+  return factList('facts', [
+    [t('card|Balance'), shop.i18n.money(balance, currency)],
+    [t('card|Origin'), `${t(originLabels[origin])}, ${shop.branding.admin.day(card.issuedAt)}`],
+    code !== null && [t('Code to hand over'), code],
+    recipient !== undefined && [t('Email'), recipient.email],
+    sendAt !== undefined && [t('To be sent on'), shop.branding.admin.day(sendAt)],
+  ])
 }
 
 function actionsHtml({ id, recipient }: GiftCard): Html[] {

@@ -194,7 +194,7 @@ export class Batch {
 
   /**
    * Returns the body of the batch's command.
-   * @throws `too-large`, or `conflict` if the cluster lacks the feature level of a kind
+   * @throws `too-large`, or `conflict` if the cluster lacks the feature level of a value
    */
   toCommand(): RecordsWrite {
     const pending = [...this.#pending.values()]
@@ -242,9 +242,10 @@ export class Batch {
   }
 
   #encode({ codec, id, previousId, position, before, after }: Pending): Change {
-    const { kind, countMax, plural = kind, detailFields = [], mapProducts, level } = codec
+    const { kind, countMax, plural = kind, detailFields = [], mapProducts } = codec
     if (after === undefined) return { kind, id, json: null }
     const { table, getReplica, supports } = this.#context
+    const level = codec.findLevel?.(after) ?? codec.level
     if (level !== undefined && !supports({ level }))
       throw conflict('this can be saved only after the upgrade is finalized')
     getReplica(codec).warnOfUnknownField(previousId ?? id)

@@ -16,6 +16,8 @@ export type Codec<Value> = {
   readonly schema: z.ZodType<Value>
   /** The feature level that storing a value needs. */
   readonly level?: number | undefined
+  /** Returns the feature level that storing this value needs, if one of its fields is newer than its kind. */
+  findLevel?(this: void, value: Value): number | undefined
   /**
    * If set, a stored value that fails validation loses only its invalid parts. Otherwise the whole value is
    * ignored.
@@ -78,6 +80,8 @@ type Definition<Value, Detail, Fields> = {
   readonly countMax: number
   /** The feature level that storing a record needs. */
   readonly level?: number
+  /** Returns the feature level that a record needs for a field that an older release would misread. */
+  readonly findLevel?: (value: Value) => number | undefined
   /** The size of each node's cache of parsed records, in characters. The default is in `replica.ts`. */
   readonly cacheLengthMax?: number
   /** The fields whose values are left out of the audit log, which only says that they have changed. */

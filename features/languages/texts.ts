@@ -91,7 +91,8 @@ function toExtensionText(shop: AppContext, text: MerchantText): ShopText {
 export function* listShopTexts(shop: AppContext): Generator<ShopText> {
   const { content, collections, discounts, quotes, records, settings } = shop.node
   const { brand, theme } = shop.branding
-  for (const { name } of content.pages) yield* listPageTexts(name, content.findPage(name) ?? {})
+  for (const { name } of content.pagesWithDrafts)
+    yield* listPageTexts(name, content.findPageOrDraft(name) ?? {})
   yield* listCheckoutTexts(quotes.checkoutSettings, settings.read(paymentSetting).value)
   yield* listShippingClassTexts(shop.node.shippingClasses.all)
   yield* listPromotionTexts(discounts.listPromotions())

@@ -71,7 +71,7 @@ export function isPublished(
   [kind, handle = '']: readonly string[],
 ): boolean | undefined {
   if (kind === 'collections') return node.collections.find(handle)?.published
-  if (kind === 'pages') return node.content.findPage(handle) === null ? undefined : true
+  if (kind === 'pages') return node.content.isPublished(handle)
   const product = kind === 'products' ? node.catalog.product(handle as Handle) : null
   return product ? product.status === 'active' : undefined
 }

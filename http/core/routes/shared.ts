@@ -32,6 +32,8 @@ export type SharedVisit<Query = Parameters> = {
   readonly query: Query
   /** For a page, all values of each parameter. `query` has only the first. */
   readonly queries?: Readonly<Record<string, readonly string[]>>
+  /** Set in the admin's preview, which also shows a draft page, and is never cached. */
+  readonly isPreview?: boolean
 }
 
 function toVisit(shop: AppContext, context: Context): SharedVisit {

@@ -99,7 +99,7 @@ export const legalRoutes = settingEndpoints('/api/admin/legal', legalSetting, {
   toJson: (legal, { node: { content } }) => ({
     ...legal,
     pages: Object.fromEntries(
-      legalPageKinds.map((kind) => [kind, content.findPage(legal.pages[kind])?.name]),
+      legalPageKinds.map((kind) => [kind, content.findPageOrDraft(legal.pages[kind])?.name]),
     ),
     missing: content.listMissingLegalPages(),
     offersWithdrawal: content.offersWithdrawal(),

@@ -108,7 +108,7 @@ export function listSectionProblems(shop: SharedContext, sections: readonly Sect
 /** Lists all problems of a theme in this shop. */
 export function listThemeProblems(shop: SharedContext, theme: Theme): string[] {
   const pages = theme.pages.flatMap(({ name, sections }) =>
-    shop.node.content.findPage(name) === null
+    shop.node.content.findPageOrDraft(name) === null
       ? t('The sections for /pages/{name} appear once you add that page.', { name })
       : listSectionProblems(shop, sections),
   )

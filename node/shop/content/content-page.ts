@@ -23,6 +23,7 @@ export const contentPageSchema = z.strictObject({
     }),
   title: text('contains invalid characters').trim().min(1).max(titleLengthMax),
   text: text('contains invalid characters').max(contentLengthMax).describe('HTML'),
+  isDraft: z.boolean().optional().describe('Whether the page is hidden from shoppers. By default it is not'),
 })
 /** A merchant-written page. `name` is its URL slug and `text` is HTML. */
 export type ContentPage = z.output<typeof contentPageSchema>
@@ -49,6 +50,8 @@ export const pageRecords = defineRecords({
   idField: 'name',
   countMax: contentPagesMax,
   detailFields: ['text'],
+  // An older node would show a draft to shoppers.
+  findLevel: ({ isDraft }) => (isDraft ? 5 : undefined),
   urlPrefix: '/pages',
   secretFields: [],
 })

@@ -57,8 +57,13 @@ export class ContentService {
     })
   }
 
-  /** The content pages, in footer order. */
+  /** The content pages that shoppers see, in footer order. */
   get pages(): readonly ContentPageSummary[] {
+    return this.pagesWithDrafts.filter(({ isDraft }) => !isDraft)
+  }
+
+  /** All content pages, for staff. */
+  get pagesWithDrafts(): readonly ContentPageSummary[] {
     return this.#records.list(pageRecords)
   }
 
@@ -90,7 +95,20 @@ export class ContentService {
     return withdrawalFunction === 'auto' ? isUnderEuLaw : withdrawalFunction === 'on'
   }
 
+  /** Returns a page that shoppers see, or null. */
   findPage(name: string | undefined): ContentPage | null {
+    const page = this.findPageOrDraft(name)
+    return page?.isDraft ? null : page
+  }
+
+  /** Returns whether shoppers see a page, or undefined if there is no such page. */
+  isPublished(name: string): boolean | undefined {
+    const page = this.findPageOrDraft(name)
+    return page === null ? undefined : !page.isDraft
+  }
+
+  /** Returns any page, for staff. */
+  findPageOrDraft(name: string | undefined): ContentPage | null {
     return this.#records.find(pageRecords, name)?.value ?? null
   }
 
@@ -119,11 +137,13 @@ export class ContentService {
    */
   async replacePages(pages: readonly ContentPage[], revision: number | null): Promise<number> {
     const written = await this.#records.write((batch) => {
-      const [before, after] = [this.pages, pages].map((all) => new Set(all.map((summary) => summary.name)))
+      const [before, after] = [this.pagesWithDrafts, pages].map(
+        (all) => new Set(all.map((summary) => summary.name)),
+      )
       const added = pages.filter(({ name }) => !before!.has(name))
       const previousNames = new Map<string, string>()
-      for (const { name, title } of this.pages.filter((page) => !after!.has(page.name))) {
-        const { text: oldText } = this.findPage(name) ?? {}
+      for (const { name, title } of this.pagesWithDrafts.filter((page) => !after!.has(page.name))) {
+        const { text: oldText } = this.findPageOrDraft(name) ?? {}
         const next =
           added.find((item) => item.title === title) ??
           added.find(({ text }) => text !== '' && text === oldText)
@@ -136,13 +156,13 @@ export class ContentService {
     return written.revision
   }
 
-  /** Returns the content page that holds a legal text, or null if none is chosen or it was deleted. */
+  /** Returns the content page that holds a legal text, or null if none is chosen or shoppers can't see it. */
   findLegalPage(kind: LegalPageKind): ContentPage | null {
     return this.findPage(this.#settings.read(legalSetting).value.pages[kind])
   }
 
   /**
-   * Returns the legal texts that have no page, or an empty one. Only a shop that sells in the EEA needs all
+   * Returns the legal texts that have no published page, or an empty one. Only a shop that sells in the EEA needs all
    * of them.
    */
   listMissingLegalPages(): LegalPageKind[] {
@@ -157,7 +177,7 @@ export class ContentService {
    */
   async saveLegal(legal: Legal, revision: number): Promise<number> {
     for (const [kind, name] of Object.entries(legal.pages))
-      if (this.findPage(name) === null) throw invalidField(`pages.${kind}`, 'there is no such page')
+      if (this.findPageOrDraft(name) === null) throw invalidField(`pages.${kind}`, 'there is no such page')
     return await this.#settings.write(legalSetting, legal, revision)
   }
 }

@@ -1,15 +1,17 @@
 import { html } from 'hono/html'
+import type { AppContext } from '#http/core/context.ts'
 import { largeForm } from '#http/core/limits.ts'
 import type { AdminVisit } from '#http/core/routes/admin-page.ts'
 import { check, pathParameter } from '#http/core/routes/input.ts'
 import { breadcrumb } from '#http/core/ui/admin-components.ts'
 import { pageHead } from '#http/core/ui/admin-lists.ts'
-import { submitButton, table, textLink, toolbar } from '#http/core/ui/components.ts'
+import { badge, submitButton, table, textLink, toolbar } from '#http/core/ui/components.ts'
 import { findUnsupportedMarkup } from '#http/core/ui/description/unsupported.ts'
 import { slugify } from '#http/core/ui/format.ts'
 import { Editor } from '#http/core/ui/forms/editor.ts'
 import type { Content } from '#http/core/ui/forms/fields.ts'
 import { type FormPage, settingsHead } from '#http/core/ui/forms/form-page.ts'
+import type { InputTypes } from '#http/core/ui/forms/inputs.ts'
 import { paginate } from '#http/core/ui/forms/record-pages.ts'
 import { msg, t, tLink } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
@@ -22,7 +24,7 @@ import {
   pageRecords,
   contentPageSchema,
 } from '#node/shop/content/content-page.ts'
-import { legalPageKinds } from '#node/shop/content/legal.ts'
+import { legalPageKinds, legalSetting, type LegalPageKind } from '#node/shop/content/legal.ts'
 import { notFound } from '#util/errors.ts'
 
 const listPath = '/admin/pages'
@@ -30,6 +32,32 @@ const path = `${listPath}/:name`
 const donePath = `${listPath}?saved=true`
 
 const parseLegalKind = (raw: string | undefined) => legalPageKinds.find((kind) => kind === raw)
+
+/** Returns the legal texts that a page is chosen for. */
+function listLegalKinds({ node }: Pick<AppContext, 'node'>, name: string | undefined): LegalPageKind[] {
+  const { pages } = node.settings.read(legalSetting).value
+  return legalPageKinds.filter((kind) => name !== undefined && pages[kind] === name)
+}
+
+function statusBadge({ isDraft }: Pick<ContentPage, 'isDraft'>): Html {
+  return isDraft ? badge(t('Draft'), 'draft') : badge(t('Published'), 'active')
+}
+
+/** Returns the choice between publishing a page and keeping it as a draft. */
+function statusInput(input: InputTypes, shop: AppContext, name: string | undefined) {
+  const legal = listLegalKinds(shop, name).map((kind) => t(legalPageLabels[kind]))
+  const hint =
+    legal.length === 0
+      ? t('Only staff can see a draft. Menus and the footer leave it out.')
+      : t('Only staff can see a draft. Your shop then lacks this legal text: {names}.', {
+          names: legal.join(', '),
+        })
+  const choices = [
+    ['published', t('Published')],
+    ['draft', t('Draft')],
+  ] as const
+  return input.select(t('Status'), choices, { hint, marker: '' }).default('published')
+}
 
 async function editLayout({ shop }: AdminVisit, page: ContentPage): Promise<Omit<FormPage, 'fields'>> {
   const target = { kind: 'pages', handle: page.name } as const
@@ -40,7 +68,9 @@ async function editLayout({ shop }: AdminVisit, page: ContentPage): Promise<Omit
   )
   const links = toolbar(
     textLink(`/admin/theme/pages/${encodeURIComponent(page.name)}`, t('Edit sections')),
-    textLink(contentPageHref(page), t('View in shop')),
+    page.isDraft
+      ? textLink(`/admin/theme/preview?path=${encodeURIComponent(contentPageHref(page))}`, t('Preview'))
+      : textLink(contentPageHref(page), t('View in shop')),
   )
   const head = [breadcrumb(listPath, t('Pages')), pageHead(page.title, links)]
   const buttons = html`<button>${t('Save')}</button>
@@ -54,11 +84,12 @@ async function editLayout({ shop }: AdminVisit, page: ContentPage): Promise<Omit
 
 function listLayout(visit: AdminVisit): Omit<FormPage, 'fields'> {
   const { shop } = visit
-  const { pages } = shop.node.content
+  const pages = shop.node.content.pagesWithDrafts
   const { shown, links } = paginate(visit, listPath, pages)
   const rows = shown.map((page) => [
     textLink(`${listPath}/${encodeURIComponent(page.name)}`, page.title),
-    textLink(contentPageHref(page), contentPageHref(page)),
+    statusBadge(page),
+    page.isDraft ? contentPageHref(page) : textLink(contentPageHref(page), contentPageHref(page)),
   ])
   const intro = tLink(
     'Add pages such as a shipping and return policy, a legal notice or a privacy policy. The shop’s footer links to the first 20, and to all legal texts. Under <a>Legal</a>, choose which page holds which legal text.',
@@ -67,7 +98,7 @@ function listLayout(visit: AdminVisit): Omit<FormPage, 'fields'> {
   const body = (form: Html, message: Content) =>
     html`${settingsHead(shop, listPath)}
       <p>${intro}</p>
-      ${message} ${rows.length > 0 && table('list', [t('Page'), 'URL'], rows)} ${links}
+      ${message} ${rows.length > 0 && table('list', [t('Page'), t('Status'), 'URL'], rows)} ${links}
       <h2>${t('New page')}</h2>
       ${form}`
   return { title: t('Pages'), buttons: submitButton(t('Save')), body }
@@ -81,13 +112,21 @@ const editor = new Editor({
   route: { path, addPath: listPath, listPath, donePath },
   noun: msg('page'),
   notices: { saved: msg('Pages saved.') },
-  load: ({ shop, context }) => shop.node.records.find(pageRecords, context.req.param('name')),
+  load: ({ shop, context }) => {
+    const found = shop.node.records.find(pageRecords, context.req.param('name'))
+    return (
+      found && {
+        ...found,
+        value: { ...found.value, status: found.value.isDraft ? 'draft' : 'published' },
+      }
+    )
+  },
   initial: ({ shop, context }) => {
     const legal = parseLegalKind(context.req.query('legal'))
     const title = legal && shop.i18n.t(`legal.${legal}`)
-    return { value: { title, legal }, revision: shop.node.records.nextRevision() }
+    return { value: { title, legal, status: 'published' }, revision: shop.node.records.nextRevision() }
   },
-  inputs: (input, { stored }) => ({
+  inputs: (input, { shop, stored }) => ({
     legal: input.hidden().convert(parseLegalKind, String),
     title: input.text(t('Title'), { lengthMax: titleLengthMax, ...(!stored && { errorPath: /^name$/ }) }),
     name: stored
@@ -96,11 +135,13 @@ const editor = new Editor({
           .default('')
       : input.fixed(''),
     text: input.richText(t('Text'), stored?.value.text, { rows: 12, marker: '' }),
+    status: statusInput(input, shop, stored?.value.name),
   }),
-  save: async ({ legal, title, text, name: typedName }, { shop, stored, revision }) => {
+  save: async ({ legal, title, text, status, name: typedName }, { shop, stored, revision }) => {
     const name = typedName || (stored?.value.name ?? slugify(title, shop.branding.brand.locale))
     const put = stored ? { previousId: stored.value.name, revision } : { newSince: revision }
-    await shop.node.content.putPage(check(contentPageSchema, { name, title, text }, 'page'), put, legal)
+    const page = { name, title, text, ...(status === 'draft' && { isDraft: true }) }
+    await shop.node.content.putPage(check(contentPageSchema, page, 'page'), put, legal)
     // If the text has markup that the storefront won't show, return to the page's form, which warns about it.
     if (findUnsupportedMarkup(text).length > 0) return `${listPath}/${encodeURIComponent(name)}?saved=true`
     return legal ? '/admin/legal?done=saved' : donePath
@@ -119,10 +160,10 @@ const editor = new Editor({
 
 /** Names the legal texts that a page holds. */
 export const legalUsages = usages.fill({
-  list: ({ node }, { kind, handle }) =>
-    legalPageKinds
-      .filter((legal) => kind === 'pages' && node.content.findLegalPage(legal)?.name === handle)
-      .map((legal) => t('the legal text “{name}”', { name: t(legalPageLabels[legal]) })),
+  list: (shop, { kind, handle }) =>
+    listLegalKinds(shop, kind === 'pages' ? handle : undefined).map((legal) =>
+      t('the legal text “{name}”', { name: t(legalPageLabels[legal]) }),
+    ),
 })
 
 /** The admin pages that list and edit content pages. */

@@ -25,8 +25,12 @@ const hints: Readonly<Record<LegalPageKind, string>> = {
 function pagesInput(input: InputTypes, { node }: AppContext) {
   const choices: Choice[] = [
     ['', t('No page')],
-    ...node.content.pages.map(({ name, title }): Choice => [name, title]),
+    ...node.content.pagesWithDrafts.map(({ name, title, isDraft }): Choice => [
+      name,
+      isDraft ? t('{title} (draft)', { title }) : title,
+    ]),
   ]
+  const chosen = node.settings.read(legalSetting).value.pages
   const missing = node.content.listMissingLegalPages()
   const selects = legalPageKinds.map((kind) => {
     const options = { choices, hint: t(hints[kind]), marker: missing.includes(kind) ? t('(missing)') : '' }
@@ -34,7 +38,7 @@ function pagesInput(input: InputTypes, { node }: AppContext) {
   })
   return input.group(Object.fromEntries(selects), (fields) =>
     legalPageKinds.map((kind) => {
-      const page = node.content.findLegalPage(kind)
+      const page = node.content.findPageOrDraft(chosen[kind])
       const href = page ? `/admin/pages/${encodeURIComponent(page.name)}` : `/admin/pages?legal=${kind}#title`
       const action = page ? t('Edit page') : t('Write page')
       return html`<div class="legal-page">

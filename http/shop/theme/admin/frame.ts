@@ -93,7 +93,7 @@ export function pageLinks({ shop }: AdminVisit, current: string): Html {
   const links = [
     { title: t('Home page'), href: '/admin/home' },
     { title: t('Product page'), href: productRowsPath },
-    ...shop.node.content.pages.map(({ name, title }) => ({ title, href: toSectionsPath(name) })),
+    ...shop.node.content.pagesWithDrafts.map(({ name, title }) => ({ title, href: toSectionsPath(name) })),
   ].map(
     ({ title, href }) =>
       html`<a href="${href}" ${href === current && html`aria-current="page"`}>${title}</a>`,

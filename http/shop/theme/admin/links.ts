@@ -31,7 +31,7 @@ function listTargets({ node, i18n }: SharedContext): Target[] {
       title,
       name: t('Collection: {title}', { title }),
     })),
-    ...node.content.pages.map((page) => ({
+    ...node.content.pagesWithDrafts.map((page) => ({
       href: contentPageHref(page),
       title: page.title,
       name: t('Page: {title}', { title: page.title }),

@@ -67,7 +67,7 @@ async function runPage({ routes }: AppContext, shop: SharedContext, url: URL) {
       const queries = Object.fromEntries(
         Array.from(searchParams.keys(), (name) => [name, searchParams.getAll(name)]),
       )
-      const visit = { shop, params, query: Object.fromEntries(searchParams), queries }
+      const visit = { shop, params, query: Object.fromEntries(searchParams), queries, isPreview: true }
       await prepare?.(visit)
       return handler(visit)
     } catch (error) {

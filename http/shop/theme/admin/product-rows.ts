@@ -18,10 +18,10 @@ import { draftFields, editorForm, pageLinks, productRowsPath as path } from './f
 const rowFields = ['productRows'] as const
 
 function rowsInput(input: InputTypes, { node }: AppContext, stored: Theme['productRows']) {
-  const missing = stored.filter(({ page }) => node.content.findPage(page) === null)
+  const missing = stored.filter(({ page }) => node.content.findPageOrDraft(page) === null)
   const choices: Choice[] = [
     ['', t('None')],
-    ...node.content.pages.map(({ name, title }): Choice => [name, title]),
+    ...node.content.pagesWithDrafts.map(({ name, title }): Choice => [name, title]),
     ...missing.map(({ page }): Choice => [page, page]),
   ]
   const row = (index: number) => {

@@ -56,7 +56,7 @@ function loadPage({ shop, context }: AdminVisit) {
   const name = context.req.param('page') ?? null
   const sections = getSections(readDraft(shop).theme, name)
   if (name === null) return { name, sections, title: t('Home page'), listPath: homePath, href: '/' }
-  const page = requireFound(shop.node.content.findPage(name), 'there is no such page')
+  const page = requireFound(shop.node.content.findPageOrDraft(name), 'there is no such page')
   return { name, sections, title: page.title, listPath: toSectionsPath(name), href: contentPageHref(page) }
 }
 

@@ -23,7 +23,7 @@ function tryDecode(segment: string): string {
  * Returns whether shoppers see the product, collection or page with a handle, or undefined if there is none.
  */
 function isPublished({ node }: SharedContext, kind: string, handle: string): boolean | undefined {
-  if (kind === 'pages') return node.content.findPage(handle) === null ? undefined : true
+  if (kind === 'pages') return node.content.isPublished(handle)
   // Shopify's lists `all`, `vendors` and `types` lead to the list of products.
   if (kind === 'collections')
     return node.collections.find(handle)?.published ?? (/^(all|vendors|types)$/.test(handle) || undefined)

@@ -72,8 +72,10 @@ function homePage(visit: SharedVisit): View {
   }
 }
 
-function contentPage({ shop, params }: SharedVisit): View {
-  const page = requireFound(shop.node.content.findPage(params['name']), 'there is no such page')
+function contentPage({ shop, params, isPreview }: SharedVisit): View {
+  const { content } = shop.node
+  const found = isPreview ? content.findPageOrDraft(params['name']) : content.findPage(params['name'])
+  const page = requireFound(found, 'there is no such page')
   const { name } = page
   const title = shop.i18n.translate(page.title, 'page')
   const text = shop.i18n.translate(page.text, 'page')

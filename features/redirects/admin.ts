@@ -1,6 +1,7 @@
 /** The lists of redirects and of broken links, and the form of a redirect. */
 
 import { html } from 'hono/html'
+import type { AppContext } from '#http/core/context.ts'
 import { queryTextLengthMax } from '#http/core/limits.ts'
 import { type AdminVisit, adminPage, nonEmptyQuery } from '#http/core/routes/admin-page.ts'
 import { checkQuery, pathParameter } from '#http/core/routes/input.ts'
@@ -24,7 +25,9 @@ import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { exportRedirects, isShadowed, listBrokenLinks, requireRedirect } from './actions.ts'
 import { redirectsQuery } from './api.ts'
 import { parseRedirect } from './input.ts'
-import { toRedirectId, urlLengthMax } from './node/redirect.ts'
+import { isReserved } from './live-pages.ts'
+import { toRedirectId, urlLengthMax, type RedirectFields } from './node/redirect.ts'
+import { leadsToPage } from './resolve.ts'
 import { redirectsOf } from './service.ts'
 
 const listPath = '/admin/redirects'
@@ -43,16 +46,22 @@ function head(current: string): Html {
   return html`${pageHead(t('Redirects'), actions)} ${tabs(t('Redirects'), links)}`
 }
 
+/** Returns why a redirect takes no shopper to a page, or '' if it does. */
+async function findProblem(shop: AppContext, { path, target }: RedirectFields): Promise<string> {
+  if (isShadowed(shop, path)) return t('Not in use: the shop has a page at this URL.')
+  if (!target.startsWith('/') || isReserved(target) || (await leadsToPage(shop, target))) return ''
+  return t('Shoppers get “Page not found”: the target is not published, or does not exist.')
+}
+
 async function listView(visit: AdminVisit): Promise<View> {
   const { shop, context } = visit
   const query = checkQuery(nonEmptyQuery(context), redirectsQuery)
   const { q } = query
   const { items, next } = await redirectsOf(shop).list(query)
-  const shadowedNote = smallText(t('Not in use: the shop has a page at this URL.'))
-  const rows = items.map(({ id, path, target }) => [
-    html`${textLink(`${listPath}/${id}`, path)} ${isShadowed(shop, path) && shadowedNote}`,
-    target,
-  ])
+  const rows = await Array.fromAsync(items, async ({ id, path, target }) => {
+    const problem = await findProblem(shop, { path, target })
+    return [html`${textLink(`${listPath}/${id}`, path)} ${problem && smallText(problem)}`, target]
+  })
   const search = searchInput(q, { placeholder: t('Part of a URL'), lengthMax: queryTextLengthMax })
   const empty =
     q === undefined
@@ -105,25 +114,24 @@ const formPages = editPages({
       hint: t('A path in your shop, such as /pages/about, or the URL of another site.'),
     }),
   }),
-  save: (fields, { shop, staff, stored, revision }) =>
-    redirectsOf(shop).put(
-      parseRedirect(shop, staff, fields),
-      stored ? { id: stored.value.id, revision } : undefined,
-    ),
-  // After saving, go to the list. But if the shop has a page at the redirect's path, stay on the form, which
-  // warns that the redirect has no effect.
-  next: ({ id, path }, { shop }) => `${listPath}${isShadowed(shop, path) ? `/${id}` : ''}?done=saved`,
+  save: async (fields, { shop, staff, stored, revision }) => {
+    const previous = stored ? { id: stored.value.id, revision } : undefined
+    const saved = await redirectsOf(shop).put(parseRedirect(shop, staff, fields), previous)
+    // Go to the list. But if the redirect does not work, stay on the form, which says why.
+    return `${listPath}${(await findProblem(shop, saved)) && `/${saved.id}`}?done=saved`
+  },
+  next: (href) => href,
   remove: (visit, revision) => redirectsOf(visit.shop).delete({ id: requireRedirect(visit).id, revision }),
-  layout: (fields, { shop, stored }) => ({
-    title: stored ? t('Edit redirect') : t('Create redirect'),
-    listLabel: t('Redirects'),
-    deleteWarning: msg('Links to the old URL will stop working.'),
-    intro:
-      stored && isShadowed(shop, stored.value.path)
-        ? notice(t('Not in use: the shop has a page at this URL.'))
-        : '',
-    fields: html`<div class="box">${fields.path} ${fields.target}</div>`,
-  }),
+  layout: async (fields, { shop, stored }) => {
+    const problem = stored ? await findProblem(shop, stored.value) : ''
+    return {
+      title: stored ? t('Edit redirect') : t('Create redirect'),
+      listLabel: t('Redirects'),
+      deleteWarning: msg('Links to the old URL will stop working.'),
+      intro: problem && notice(problem),
+      fields: html`<div class="box">${fields.path} ${fields.target}</div>`,
+    }
+  },
 })
 
 /** The admin pages of redirects and broken links. */

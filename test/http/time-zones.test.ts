@@ -53,7 +53,7 @@ test.each([
     return { hour, placed: 1, refused: 0, total: hour === first ? 1 : 0 }
   })
   const days = groupByDay(hours, firstMs + 36 * 3_600_000, 3, timeZone)
-  expect(days[1]).toEqual({ day, placed: count, refused: 0, total: 1 })
+  expect(days[1]).toEqual({ day, placed: count, total: 1 })
   expect(days.map(({ placed }) => placed)).toEqual([12, count, 60 - count])
 })
 
@@ -73,8 +73,8 @@ test.for(['Asia/Kolkata', 'Asia/Kathmandu', 'America/St_Johns', 'Australia/Lord_
     const nowMs = Date.parse(end!) - 1
     const { hours } = runReport(shop.voter.shop, summaryReport, toSummaryQuery(nowMs, 2, timeZone))
     expect(groupByDay(hours, nowMs, 2, timeZone)).toEqual([
-      { day: '2027-05-31', placed: 2, refused: 0, total: 2_000 },
-      { day: '2027-06-01', placed: 3, refused: 0, total: 3_000 },
+      { day: '2027-05-31', placed: 2, total: 2_000 },
+      { day: '2027-06-01', placed: 3, total: 3_000 },
     ])
     const report = reportSales(shop.voter.shop, { bounds: [midnight!, end!], previousFrom: first! })
     expect(report).toMatchObject({ previous: { grossSales: 2_000 }, totals: { grossSales: 3_000 } })

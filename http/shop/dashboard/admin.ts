@@ -13,6 +13,7 @@ import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { orderLink, refusalMessages, orderCells } from '#http/shop/orders/admin/components.ts'
 import { reviewNotice } from '#http/shop/orders/admin/review.ts'
 import { soldOutSection } from '#http/shop/stock/admin/summaries.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderSummary } from '#node/shop/orders/reads/summary-schemas.ts'
 import type { OpenOrders } from '#node/shop/orders/requests.ts'
 import { dayMs } from '#util/durations.ts'
@@ -34,11 +35,29 @@ const daysShown = 30
 const week = 7
 const ordersShown = 6
 const refusedShown = 3
+/** How many of the latest refused orders are searched for those that need attention. */
+const refusedExamined = 50
 const fullDate = { dateStyle: 'full' } as const
 const recentMs = 2 * dayMs
 
 type Sales = { readonly days: readonly DailySales[]; readonly summary: OrderSummary }
 type Dashboard = Awaited<ReturnType<typeof loadDashboard>>
+
+/** The refusals after which the checkout only asks the shopper to review the order, and to confirm it. */
+const reviewReasons: ReadonlySet<OrderRecord['reason']> = new Set([
+  'price-changed',
+  'total-changed',
+  'cart-changed',
+  'discount-invalid',
+  'gift-card-changed',
+  'empty-cart',
+  'already-sold',
+] as const)
+
+/** Returns whether a refusal kept a shopper from buying. A shopper who had left could not confirm anything. */
+function isLostSale({ reason, isRefusedLate }: OrderRecord): boolean {
+  return isRefusedLate === true || !reviewReasons.has(reason)
+}
 
 /**
  * Loads the data for all sections of the dashboard. Data that is temporarily unavailable is returned as null
@@ -53,7 +72,7 @@ async function loadDashboard(shop: AppContext) {
     shop.node.gateways.status(),
     orders.summary(toSummaryQuery(nowMs, daysShown, timeZone)).catch(ignoreExpected),
     orders.list({ open: 'to-ship', pickup: 'none', oldest: true, limit: ordersShown }).catch(ignoreExpected),
-    orders.list({ status: 'refused', limit: refusedShown }).catch(ignoreExpected),
+    orders.list({ status: 'refused', limit: refusedExamined }).catch(ignoreExpected),
   ])
   const isRecent = (iso: string): boolean => nowMs - Date.parse(iso) < recentMs
   return {
@@ -61,7 +80,7 @@ async function loadDashboard(shop: AppContext) {
     review,
     gateways,
     toShip: toShip?.items ?? null,
-    refused: (refused?.items ?? []).filter(({ createdAt }) => isRecent(createdAt)),
+    refused: (refused?.items ?? []).filter((order) => isRecent(order.createdAt) && isLostSale(order)),
   }
 }
 
@@ -126,17 +145,16 @@ function toShipHtml(shop: AppContext, toShip: Dashboard['toShip']): Html {
   return section(withRemark(t('To ship'), t('oldest first')), listTable('list brief', [], rows, emptyText))
 }
 
-function listRefusals(shop: AppContext, { refused, sales }: Dashboard): Html[] {
-  const items = refused.map((order) => {
+function listRefusals(shop: AppContext, { refused }: Dashboard): Html[] {
+  const items = refused.slice(0, refusedShown).map((order) => {
     const reason = order.reason && t(refusalMessages[order.reason])
     const time = relativeTime(shop, order.createdAt)
     return html`<li>
       ${tHtml('Order {order} was rejected {time}.', { order: orderLink(order), time })} ${reason}
     </li>`
   })
-  const count = sumSales(sales?.days.slice(-2) ?? []).refused
-  const all = t('{orders} rejected since yesterday', { orders: formatOrders(count) })
-  return count > refused.length ? [...items, problemItem('/admin/orders?status=refused', all)] : items
+  const all = problemItem('/admin/orders?status=refused', t('More orders were rejected'))
+  return refused.length > refusedShown ? [...items, all] : items
 }
 
 /** Lists the orders that need a refund, that are unresolved or undeliverable, and that await a return. */

@@ -7,7 +7,6 @@ import { Temporal } from '#util/temporal.ts'
 export type DailySales = {
   readonly day: string
   readonly placed: number
-  readonly refused: number
   readonly total: number
 }
 
@@ -53,10 +52,9 @@ export function groupByDay(
 
 /** Adds up order counts and revenue. */
 export function sumSales(parts: readonly Omit<DailySales, 'day'>[]): Omit<DailySales, 'day'> {
-  const sum = { placed: 0, refused: 0, total: 0 }
-  for (const { placed, refused, total } of parts) {
+  const sum = { placed: 0, total: 0 }
+  for (const { placed, total } of parts) {
     sum.placed += placed
-    sum.refused += refused
     sum.total += total
   }
   return sum

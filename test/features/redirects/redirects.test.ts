@@ -294,3 +294,20 @@ test('scanners can’t grow the list of broken links beyond its limit, or evict 
   expect(links.length).toBe(1_001)
   expect(links[0]?.path).toBe('/real')
 })
+
+test.each([
+  ['/products/secret', true],
+  ['/pages/draft', true],
+  ['/pages/none', true],
+  ['/products/lamp', false],
+  ['/product/lamp', false],
+  ['https://blog.example/', false],
+])('whether staff are told that a redirect to %s leads to no page: %s', async (target, isTold) => {
+  const { app } = await stockedShop()
+  await app.node.content.replacePages([{ name: 'draft', title: 'Draft', text: '', isDraft: true }], null)
+  const clerk = await AdminClient.at(app)
+  const form = readFormFields((await clerk.get('/admin/redirects/new')).text, 'settings-form')
+  const saved = await clerk.post('/admin/redirects/new', { ...form, path: '/old', target })
+  for (const path of [saved.headers.get('location')!, '/admin/redirects'])
+    expect((await clerk.get(path)).text.includes('the target is not published')).toBe(isTold)
+})

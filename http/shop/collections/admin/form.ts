@@ -18,7 +18,8 @@ import {
 } from '#http/core/ui/forms/fields.ts'
 import { Input, type InputFields, Invalid } from '#http/core/ui/forms/input.ts'
 import { InputTypes } from '#http/core/ui/forms/inputs.ts'
-import { msg, t } from '#http/core/ui/i18n/admin.ts'
+import { msg, t, tLink } from '#http/core/ui/i18n/admin.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { productsQuery } from '#http/shop/catalog/schemas.ts'
 import { imageFormLimits } from '#http/shop/images/uploads.ts'
 import {
@@ -34,6 +35,7 @@ import { lengthsMax } from '#node/shop/theme/schema/content-fields.ts'
 import { invalidField } from '#util/field-errors.ts'
 import { addPath, collectionHead, editHref, listPath } from './components.ts'
 import { coverInput } from './cover.ts'
+import { isInHeaderMenu } from './list.ts'
 
 function listSorts(): Choice<Collection['sort']>[] {
   return [
@@ -128,6 +130,28 @@ function handleInput(input: InputTypes, current: string | undefined, locale: str
   })
 }
 
+/**
+ * Returns the input of `inMenu`. That field lists a collection only in the menus that Souk fills by itself, so
+ * its label names the menu that the merchant has not edited, and there is no input if both are edited.
+ */
+function menuInput(input: InputTypes, { branding: { theme } }: AppContext, current = true) {
+  if (theme.menu === null) return input.checkbox(t('Show in the header menu'))
+  return theme.footerColumns === null ? input.checkbox(t('Show in the footer')) : input.fixed(current)
+}
+
+/** Says whether a header menu that the merchant has edited links to the collection, and where to change that. */
+function menuNote(
+  shop: AppContext,
+  collection: Pick<Collection, 'handle' | 'inMenu'> | undefined,
+): Html | '' {
+  if (shop.branding.theme.menu === null) return ''
+  const text =
+    collection && isInHeaderMenu(shop, collection)
+      ? msg('Your header menu links to this collection. Change that under <a>Menus</a>.')
+      : msg('Your header menu does not link to this collection. Add it under <a>Menus</a>.')
+  return html`<p>${tLink(text, '/admin/menus')}</p>`
+}
+
 function listTypes(): Choice[] {
   return [
     ['manual', t('Chosen products'), t('You add products in the next step, and set their order.')],
@@ -172,7 +196,7 @@ export const collectionFormPages = editPages({
       : input.fixed('manual'),
     image: coverInput(input, shop),
     published: input.checkbox(t('Published'), { hint: t('Shoppers can open the collection.') }),
-    inMenu: input.checkbox(t('Show in the header menu')),
+    inMenu: menuInput(input, shop, stored?.value.inMenu),
   }),
   save: ({ type: _type, ...fields }, { shop, stored, revision }) => {
     const isNewFilter = stored === null && fields.filter !== null
@@ -201,7 +225,7 @@ export const collectionFormPages = editPages({
         fields.image,
         t('Without an image, lists of collections show that of the first product.'),
       ),
-      section(t('Visibility'), [fields.published, fields.inMenu]),
+      section(t('Visibility'), [fields.published, fields.inMenu, menuNote(shop, stored?.value)]),
     ],
   }),
 })

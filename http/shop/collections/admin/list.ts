@@ -41,14 +41,23 @@ export function describeMembers(shop: AppContext, { filter, products }: Collecti
   return capitalize(parts.filter(Boolean).join(' · ')) || t('All products')
 }
 
+/** Returns whether the header's menu links to a collection once that is published. */
+export function isInHeaderMenu(
+  { branding }: AppContext,
+  collection: Pick<Collection, 'handle' | 'inMenu'>,
+): boolean {
+  const links = branding.theme.menu?.flatMap((item) => [item, ...item.links])
+  return links?.some(({ href }) => href === collectionPath(collection)) ?? collection.inMenu
+}
+
 function row(shop: AppContext, collection: Collection, index: number): (Html | string)[] {
-  const { handle, title, image, published, inMenu } = collection
+  const { handle, title, image, published } = collection
   const { all } = shop.node.collections
-  const { home, menu } = shop.branding.theme
-  const links = menu?.flatMap((item) => [item, ...item.links])
-  const isInMenu = links?.some(({ href }) => href === collectionPath(collection)) ?? inMenu
+  const { home } = shop.branding.theme
   const isOnHome = home.flatMap(listSectionCollections).includes(handle)
-  const places = [isInMenu && t('Menu'), isOnHome && t('Home page')].filter((place) => place !== false)
+  const places = [isInHeaderMenu(shop, collection) && t('Menu'), isOnHome && t('Home page')].filter(
+    (place) => place !== false,
+  )
   return [
     rowThumbnail(image?.src),
     html`<a id="collection-${index + 1}" href="${editHref(collection)}">${title}</a

@@ -121,3 +121,22 @@ test('an uploaded cover image survives a validation error in the form, and is no
   expect(shown.size).toBe(2)
   expect(await app.node.imageMaintenance.listReferenced()).toEqual(shown)
 })
+
+test('once the header menu is edited, a collection’s form says whether it links there, and offers no dead checkbox', async () => {
+  const { app } = await stockedShop()
+  const clerk = await AdminClient.at(app)
+  await put(app, 'collections/gifts', { title: 'Gifts' })
+  const read = async () => (await clerk.get('/admin/collections/gifts')).text
+  expect(await read()).toContain('Show in the header menu')
+
+  await publishTheme(app, { menu: [{ label: 'All', href: '/products', links: [] }] })
+  expect(await read()).not.toContain('Show in the header menu')
+  expect(await read()).toMatch(/Show in the footer[^]*does not link to this collection/)
+
+  await publishTheme(app, {
+    menu: [{ label: 'Gifts', href: '/collections/gifts', links: [] }],
+    footerColumns: [],
+  })
+  expect(await read()).toContain('Your header menu links to this collection')
+  expect(await read()).not.toContain('name="inMenu"')
+})

@@ -15,7 +15,7 @@ function toOwnName(locale: string): string {
 }
 
 /**
- * Adds the language switcher to every page, and the `hreflang` links to each page that search engines index.
+ * Adds the choice of languages to every page, and the `hreflang` links to each page that search engines index.
  * The shop's own language is also the `x-default`, which is for visitors who read none of the languages.
  *
  * Source: https://developers.google.com/search/docs/specialty/international/localized-versions
@@ -45,7 +45,7 @@ export const switcher = storefrontNavigation.fill({
         html`<link rel="alternate" hreflang="${locale}" href="${publicUrl}${prefix}${canonical}" />`,
     )
     return {
-      top: html`<nav class="languages" aria-label="${i18n.t('frame.language')}">${links}</nav>`,
+      languageChoice: { current: i18n.locale.split('-')[0]!.toUpperCase(), links },
       head: html`${canonical && alternates}`,
     }
   },

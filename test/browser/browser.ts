@@ -84,3 +84,9 @@ export async function fillIn(page: Page, form: string, fields: Fields): Promise<
     else await field.fill(value)
   }
 }
+
+/** Opens the header's control for the language and the currency, and follows its `link`. */
+export async function switchTo(page: Page, link: string): Promise<void> {
+  if (!(await page.isVisible(link))) await page.click('.localization summary')
+  await page.click(link)
+}

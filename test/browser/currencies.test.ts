@@ -5,7 +5,7 @@ import { listenLocally } from '#test/fixtures/listen.ts'
 import { asAdmin, fetchFrom } from '#test/fixtures/shop.ts'
 import { needs } from '#test/harness/requirements.ts'
 import { eur, start } from '#test/http/shop/currency/german-shop.ts'
-import { chromium, fillIn, launchBrowser, newPage, openShop } from './browser.ts'
+import { chromium, fillIn, launchBrowser, newPage, openShop, switchTo } from './browser.ts'
 import { logInToAdmin } from './visited-shop.ts'
 
 test(
@@ -29,7 +29,7 @@ test(
     await page.click('.product-card:has-text("Hat")')
     await page.click('.options label:has-text("XL")')
     await page.waitForURL(/variant=/)
-    await page.click('.currencies a:has-text("PLN")')
+    await switchTo(page, '.currencies a:has-text("PLN")')
     await page.waitForSelector('.price:has-text("PLN 52.99")')
     await page.evaluate('history.go(-2)')
     await page.waitForSelector('.product-card:has-text("PLN 660.99")')
@@ -40,7 +40,7 @@ test(
     await app.node.currency.put({ code: 'PLN', rate: '4.5' })
     await page.goBack()
     await page.waitForSelector('.product-card:has-text("PLN 675.99")')
-    expect(await page.textContent('.currencies [aria-current]')).toBe('PLN')
+    expect(await page.textContent('.currencies [aria-current]')).toBe('PLN Polish Zloty')
 
     // The headless shell has no back/forward cache, so announce that the page has been restored from it.
     const tab = await page.context().newPage()
@@ -50,7 +50,7 @@ test(
 
     await page.goto(new URL('/checkout', page.url()).href)
     await fillIn(page, '.checkout', { name: 'Ola' })
-    await page.click('.currencies a:has-text("EUR")')
+    await switchTo(page, '.currencies a:has-text("EUR")')
     await page.waitForSelector('#totals:has-text("€150.00")')
     await fillIn(page, '.checkout', { country: 'PL' })
     await page.waitForSelector('#totals:has-text("€162.90")')
@@ -69,12 +69,12 @@ test(
     const listTitles = () => page.locator('.card-title').allInnerTexts()
     await page.selectOption('[name=sort]:not([type=hidden])', '-price')
     await page.waitForSelector('[data-switch-query*="sort=-price"]')
-    await page.click('.languages a[lang=pl]')
+    await switchTo(page, '.languages a[lang=pl]')
     await page.waitForSelector('.product-card:has-text("660,99")')
     expect(await listTitles()).toEqual(['jacket', 'mug'])
     await page.selectOption('[name=sort]:not([type=hidden])', 'price')
     await page.waitForSelector('[data-switch-query*="sort=price"]')
-    await page.click('.currencies a:has-text("CHF")')
+    await switchTo(page, '.currencies a:has-text("CHF")')
     await page.waitForSelector('.product-card:has-text("147,90")')
     expect(await listTitles()).toEqual(['mug', 'jacket'])
   },

@@ -3,6 +3,7 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { getBuiltInMessages } from '#http/core/ui/i18n/messages.ts'
 import { startTranslatedShop } from '#test/features/languages/translated-shop.ts'
+import { zloty } from '#test/fixtures/currencies.ts'
 import { setLanguages } from '#test/fixtures/languages.ts'
 import { listenLocally } from '#test/fixtures/listen.ts'
 import { stockedShop } from '#test/fixtures/shop.ts'
@@ -10,7 +11,7 @@ import { ada } from '#test/fixtures/shopper.ts'
 import { needs } from '#test/harness/requirements.ts'
 import { publishTheme } from '#test/http/shop/theme/client.ts'
 import { password } from '#test/http/staff.ts'
-import { chromium, fillIn, launchBrowser, newPage, openShop } from './browser.ts'
+import { chromium, fillIn, launchBrowser, newPage, openShop, switchTo } from './browser.ts'
 
 async function startBrowser() {
   const browser = await launchBrowser()
@@ -63,7 +64,7 @@ test(
     await fillIn(page, '.checkout', { name: ada.name, city: ada.city })
     await page.getByLabel('Gift message').fill('Enjoy')
     await page.getByLabel('Qx pickup').check()
-    await page.click('.languages [lang=fr]')
+    await switchTo(page, '.languages [lang=fr]')
     await page.waitForSelector('#totals:has-text("Fr pickup")')
     expect(await page.textContent('#lines')).toContain('Fr lamp')
     expect(await page.inputValue('.checkout [name=city]')).toBe(ada.city)
@@ -85,7 +86,7 @@ test('a French checkout keeps its cart and its input when its node fails', needs
   await page.click('#add')
   await page.click('.added a[href="/checkout"]')
   await fillIn(page, '.checkout', { name: ada.name })
-  await page.click('.languages [lang=fr]')
+  await switchTo(page, '.languages [lang=fr]')
   await page.waitForURL(/\/fr\/checkout/)
   await fillIn(page, '.checkout', { city: ada.city })
 
@@ -109,15 +110,25 @@ test('while no node responds, a French URL shows the French waiting page', needs
   expect(await page.textContent('h1')).toBe(getBuiltInMessages('fr')['frame.waitingTitle'])
 })
 
-test('the links to the languages stay side by side above a centered logo', needs(chromium), async () => {
-  const { app } = await stockedShop()
-  await setLanguages(app, { fr: true })
-  await publishTheme(app, { logoPosition: 'center' })
-  const { port } = await listenLocally(app.app)
-  const page = await newPage(await startBrowser(), { viewport: { width: 1_280, height: 800 } })
-  await page.goto(`http://127.0.0.1:${port}/`)
-  const english = (await page.locator('.logo-center .languages [lang=en]').boundingBox())!
-  const french = (await page.locator('.logo-center .languages [lang=fr]').boundingBox())!
-  expect(english.x).toBeGreaterThan(1_000)
-  expect(french.x - (english.x + english.width)).toBeLessThan(30)
-})
+test.for([320, 1_280])(
+  'at %i pixels and without scripts, the control opens within the screen, and keeps the list’s sorting',
+  needs(chromium),
+  async (width) => {
+    const { app } = await stockedShop()
+    await setLanguages(app, { fr: true })
+    await app.node.currency.put(zloty)
+    await publishTheme(app, { logoPosition: 'center' })
+    const { port } = await listenLocally(app.app)
+    const options = { viewport: { width, height: 800 }, javaScriptEnabled: false }
+    const page = await newPage(await startBrowser(), options)
+    await page.goto(`http://127.0.0.1:${port}/products?sort=-price`)
+    await page.press('.localization summary', 'Enter')
+    const box = (await page.locator('.localization .popup').boundingBox())!
+    expect(box.x).toBeGreaterThanOrEqual(0)
+    expect(box.x + box.width).toBeLessThanOrEqual(width)
+    await page.click('.languages [lang=fr]')
+    await page.waitForURL('**/fr/products?sort=-price')
+    await switchTo(page, '.currencies a:has-text("PLN")')
+    await page.waitForURL('**/fr/products?sort=-price&currency=PLN')
+  },
+)

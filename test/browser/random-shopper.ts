@@ -4,7 +4,7 @@ import type { Page } from 'playwright-core'
 import { until } from '#test/fixtures/real-cluster.ts'
 import { ada } from '#test/fixtures/shopper.ts'
 import type { SeededRandom } from '#test/sim/machines/random.ts'
-import { fillIn } from './browser.ts'
+import { fillIn, switchTo } from './browser.ts'
 
 /** The discount code that the shop must have. */
 export const code = 'WELCOME10'
@@ -133,7 +133,12 @@ const steps: readonly Step[] = [
   { name: 'add an item', weight: 4, take: add },
   follow('open the cart', 3, 'a.bag'),
   follow('check out', 12, 'a#checkout'),
-  follow('switch the language', 2, '.languages a:not([aria-current])'),
+  {
+    name: 'switch the language',
+    weight: 2,
+    needs: '.localization',
+    take: (shopper) => shopper.leave(() => switchTo(shopper.page, '.languages a:not([aria-current])')),
+  },
   { name: 'add one more', weight: 3, needs: '.step', take: ({ page }) => page.click('.step[value="1"]') },
   {
     name: 'remove an item',

@@ -6,7 +6,17 @@ import { getCurrency, hasSeveralCurrencies } from '#http/core/currencies.ts'
 import { responseObject } from '#http/core/routes/response-schemas.ts'
 import { sharedEndpoint } from '#http/core/routes/shared.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
+import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import { storefrontNavigation } from '#http/core/ui/layouts/slots.ts'
+
+const names = new WeakMap<I18n, Map<string, string>>()
+
+/** Returns a currency's name in the language of `i18n`, such as "Swiss Franc". */
+function toCurrencyName(i18n: I18n, code: string): string {
+  return names
+    .getOrInsertComputed(i18n, () => new Map())
+    .getOrInsertComputed(code, () => new Intl.DisplayNames(i18n.locales, { type: 'currency' }).of(code) ?? '')
+}
 
 /** Adds a link to the same page in each currency, if the shop has several. */
 export const currencySwitch = storefrontNavigation.fill({
@@ -21,10 +31,10 @@ export const currencySwitch = storefrontNavigation.fill({
         href="${path}?${query.toString()}"
         rel="nofollow"
         ${code === current && html`aria-current="true"`}
-        >${code}</a
+        >${code} <small>${toCurrencyName(shop.i18n, code)}</small></a
       >`
     })
-    return { top: html`<nav class="currencies" aria-label="${shop.i18n.t('frame.currency')}">${links}</nav>` }
+    return { currencyChoice: { current, links } }
   },
 })
 

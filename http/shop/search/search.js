@@ -145,13 +145,13 @@
   }
 
   /**
-   * Finds the open filter menus and submenus. The listeners below close them on a click outside, or on
+   * Finds the open filter menus and the header's open menus. The listeners below close them on a click outside, or on
    * Escape.
    */
   const openMenus = () =>
     /** @type {NodeListOf<HTMLDetailsElement>} */ (
       document.querySelectorAll(
-        'details.facet[open], .site-menu:not(:is(:popover-open, .popover-open)) details[open]',
+        'details:is(.facet, .localization)[open], .site-menu:not(:is(:popover-open, .popover-open)) details[open]',
       )
     )
   document.addEventListener('click', ({ target }) => {

@@ -20,6 +20,7 @@ export const headerIcons = formatIcons(1.75, {
   parcel: 'm3 7.5 9-4.5 9 4.5v9L12 21l-9-4.5zl9 4.5 9-4.5M12 12v9',
   bag: 'M5 8h14l1 13H4zM9 11V6.5a3 3 0 0 1 6 0V11',
   person: 'M8 8a4 4 0 1 0 8 0 4 4 0 1 0-8 0M4 21c0-4.5 3.5-7 8-7s8 2.5 8 7',
+  globe: 'M3 12a9 9 0 1 0 18 0 9 9 0 1 0-18 0h18M12 3c-5 5-5 13 0 18 5-5 5-13 0-18',
   bars: 'M3 6h18M3 12h18M3 18h18',
   cross: 'm5 5 14 14M19 5 5 19',
 })

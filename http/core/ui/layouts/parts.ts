@@ -75,10 +75,20 @@ export type PageLocation = {
   readonly canonical?: string
 }
 
+/** One list in the header's control for the language and the currency. */
+export type LocalChoice = {
+  /** The code of what the page is in, such as `EN` or `USD`. */
+  readonly current: string
+  /** The links to the same page in each language or currency. The current one has `aria-current`. */
+  readonly links: readonly ReturnType<typeof html>[]
+}
+
 /** What a feature shows on every page of the storefront. */
 export type StorefrontParts = Pick<ViewParts, 'head' | 'end' | 'scripts' | 'styles'> & {
-  /** A `nav` of links, shown in a row at the top of the header. */
-  readonly top?: ReturnType<typeof html>
+  /** The shop's languages, if it has several. */
+  readonly languageChoice?: LocalChoice
+  /** The shop's currencies, if it has several. */
+  readonly currencyChoice?: LocalChoice
   /** The header's menu. */
   readonly menu?: readonly NavigationItem[]
   readonly footerColumns?: readonly NavigationItem[]

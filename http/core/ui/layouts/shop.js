@@ -130,7 +130,7 @@ addEventListener('pageshow', (event) => void revalidate(event))
 // Keep the chosen variant or filters in another language or currency. htmx puts them into the URL, but not into
 // the header.
 document.addEventListener('click', ({ target }) => {
-  const link = target.closest('.site-top a')
+  const link = target.closest('.localization a')
   if (link === null) return
   const filters = document.querySelector('[data-switch-query]')?.getAttribute('data-switch-query')
   const query = new URLSearchParams(filters ?? link.search)

@@ -70,6 +70,32 @@ function menu({ i18n }: SharedContext, items: readonly NavigationItem[], current
     </nav>`
 }
 
+/**
+ * Renders the control for the language and the currency, or nothing if there is no choice. It is a disclosure
+ * of plain links, so it needs no script, and a choice takes effect at once.
+ */
+function localization({ i18n }: SharedContext, parts: StorefrontParts[]): Html | '' {
+  const lists = [
+    ...parts.flatMap(({ languageChoice: choice }) =>
+      choice ? { name: 'languages', label: i18n.t('frame.language'), ...choice } : [],
+    ),
+    ...parts.flatMap(({ currencyChoice: choice }) =>
+      choice ? { name: 'currencies', label: i18n.t('frame.currency'), ...choice } : [],
+    ),
+  ]
+  if (lists.length === 0) return ''
+  const description = lists.map(({ label, current }) => i18n.labeled(label, current)).join(', ')
+  const columns = lists.map(
+    ({ name, label, links }) => html`<div class="${name}"><strong>${label}</strong>${links}</div>`,
+  )
+  return html`<details class="localization">
+    <summary class="icon globe">
+      <span>${description}</span><b aria-hidden="true">${lists.map(({ current }) => current).join(' · ')}</b>
+    </summary>
+    <div class="popup">${columns}</div>
+  </details>`
+}
+
 type Shown = PageLocation & Pick<View, 'q' | 'menuPath' | 'isCheckout'>
 
 function isDead(parts: StorefrontParts[], href: string): boolean {
@@ -81,12 +107,11 @@ function header(shop: SharedContext, view: Shown, accountName: AccountName, part
   const { announcement, logoPosition } = shop.branding.theme
   const cart = menuLink('/cart', 'bag', i18n.t('frame.cart'), html` <span id="cart-number" hidden></span>`)
   const tools = (links: Html): Html =>
-    html`<nav class="site-tools" aria-label="${i18n.t('frame.menu')}">${links}</nav>`
-  const switches = parts.flatMap((part) => part.top ?? [])
-  const top = switches.length > 0 && html`<div class="site-top container">${switches}</div>`
+    html`<nav class="site-tools" aria-label="${i18n.t('frame.menu')}">
+      ${localization(shop, parts)}${links}
+    </nav>`
   if (view.isCheckout)
     return html`<header class="site-header">
-      ${top}
       <div class="container">${brand(shop)} ${tools(cart)}</div>
     </header>`
   const search = i18n.t('frame.search')
@@ -99,7 +124,7 @@ function header(shop: SharedContext, view: Shown, accountName: AccountName, part
   const items = parts.flatMap((part) => part.menu ?? [])
   const orders = menuLink('/orders', 'parcel', i18n.t('frame.orders'))
   return html`<header class="site-header logo-${logoPosition}">
-    ${bar}${top}
+    ${bar}
     <div class="container">
       ${brand(shop)} ${menu(shop, items, view.menuPath)}
       <form class="search" role="search" action="/products" method="get">

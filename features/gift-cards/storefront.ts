@@ -18,7 +18,7 @@ import type { Content } from '#http/core/ui/forms/fields.ts'
 import { shopperForm, shopperFormHtml } from '#http/core/ui/forms/shopper-form.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { storefrontNavigation } from '#http/core/ui/layouts/slots.ts'
-import { hasLink } from '#http/shop/carts/fields.ts'
+import { hasLink, spacePeriods } from '#http/shop/carts/fields.ts'
 import { shopperOrderNotices } from '#http/shop/orders/slots.ts'
 import { forCustomer, mayChange, orderPath, type OrderAccess } from '#http/shop/orders/storefront/access.ts'
 import { giftCardSetting } from '#node/shop/catalog/gift-cards.ts'
@@ -35,11 +35,13 @@ export const balancePath = '/gift-card'
 /** Returns the texts of a card, for its page and its e-mail. A text with a link is left out, as possible spam. */
 export function describeCard({ i18n, branding }: AppContext, card: GiftCard) {
   const { message, from } = card.recipient ?? {}
-  const [text, name] = [message, from].map((typed) => (typed && !hasLink(typed) ? typed : ''))
+  const [text, name] = [message, from]
+    .map((typed = '') => spacePeriods(typed))
+    .map((one) => (hasLink(one) ? '' : one))
   return {
     amount: i18n.money(card.balance, card.currency),
     greeting: [text!, name ? i18n.t('giftCard.from', { name }) : ''].filter((text) => text !== ''),
-    advice: i18n.t('giftCard.use', { shop: branding.brand.name }),
+    advice: i18n.t(card.balance === 0 ? 'giftCard.empty' : 'giftCard.use', { shop: branding.brand.name }),
   }
 }
 

@@ -9,6 +9,9 @@ const hostPrefix = '__Host-'
 /** The cookie with the currency that a visitor has chosen. */
 export const currencyCookie = 'souk_currency'
 
+/** The cookie with the number of items in the cart, which a script shows in the header. */
+export const itemCountCookieName = 'souk_items'
+
 /**
  * Returns the code in the `currencyCookie` of a Cookie header. Pages and the keys of the response cache must
  * both use this function, or a header that they read differently would poison the cache. The cookie also

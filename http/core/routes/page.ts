@@ -5,6 +5,7 @@ import { MIMEType } from 'node:util'
 import type { Context } from 'hono'
 import { html } from 'hono/html'
 import type { Shopper } from '#http/core/auth/auth.ts'
+import { itemCountCookieName } from '#http/core/auth/cookies.ts'
 import { withCookies } from '#http/core/auth/cookies.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { inVisitorCurrency } from '#http/core/currencies.ts'
@@ -125,16 +126,18 @@ export function getPageHref({ app }: AppContext, { req }: Context): string {
 /**
  * Renders a view with the visitor's name in the page header. Cached pages get the name from a cookie instead,
  * so this function also updates that cookie if it is out of date, for example after a logout on another
- * device.
+ * device. Likewise, it deletes the cart's item count of a session that has ended.
  */
 async function renderForVisitor({ shop, context, shopper }: Visit, view: View): Promise<Response> {
   const profile = hasAccount(shopper)
     ? (view.profile ?? (await loadProfile(shop, shopper, nameWaitMs)))
     : null
   const name = profile === null ? null : nameAccount(shop, profile)
+  const hasOldCount = shopper === null && shop.cookies.read(context, itemCountCookieName) !== undefined
+  const deleted = hasOldCount && shop.cookies.create(context, itemCountCookieName, '', { maxAge: 0 })
   const response = await render(
     { shop, context },
-    view,
+    deleted ? { ...view, cookies: [deleted, ...(view.cookies ?? [])] } : view,
     storefrontLayout(shop, name, { ...view, href: view.href ?? getPageHref(shop, context) }),
   )
   // Don't update the name cookie if the profile failed to load in time. The profile is then empty, and cached

@@ -27,6 +27,8 @@ export type DeclaredField = {
   readonly isRequired: boolean
   /** Whether the shopper can type arbitrary text into the field, as opposed to choosing a value. */
   readonly isFreeText: boolean
+  /** Set if `check` decides by itself which links a value may have, so that e-mails need not leave any out. */
+  readonly checksLinks?: boolean
   readonly label: (i18n: I18n) => string
   /** Formats a stored value for display. */
   readonly format: (i18n: I18n, value: string) => string
@@ -62,10 +64,22 @@ export type FieldProblem = { readonly key: string; readonly text: string; readon
  */
 const linkPattern = /:\/|@|[\p{L}\d][.。]\p{L}{2}|\d+(\.\d+){3}|(\p{Nd}[^\p{Lu}\p{Ll}\p{Lo}\p{Nd}]*){9}/u
 
+/** Matches a date such as 12.06.2027, 6/12/2027 or 2027-06-12, whose digits are no part of a phone number. */
+const datePattern = /\b(?:[0-3]?\d([./-])[0-3]?\d\1(?:19|20)\d\d|(?:19|20)\d\d-[01]\d-[0-3]\d)\b/g
+
+/**
+ * Adds the space that a period lacks after a title or before a capital, as in "Dr.Example". A mail client would
+ * otherwise take the two words for a domain.
+ */
+export function spacePeriods(text: string): string {
+  return text.replaceAll(/\.(?=\p{Lu}\p{L})|(?<=\b(?:[Dd]r|[Mm]r?s|[Mm]r|[Pp]rof|[Ss]t))\.(?=\p{L})/gu, '. ')
+}
+
 /** Returns whether a shopper's text has something that a mail client turns into a link. */
 export function hasLink(text: string): boolean {
   // Remove marks and invisible characters first, because they could hide a link from the pattern.
-  return linkPattern.test(text.normalize('NFKC').replaceAll(/[\p{Cf}\p{M}\p{DI}]/gu, ''))
+  const visible = text.normalize('NFKC').replaceAll(/[\p{Cf}\p{M}\p{DI}]/gu, '')
+  return linkPattern.test(visible.replaceAll(datePattern, 'date'))
 }
 
 /** Returns whether a cart line of this shop may have custom fields. */

@@ -25,6 +25,18 @@ export const carrierNames = Object.keys(trackingPages)
 
 type Carrier = keyof typeof trackingPages
 
+/** The tracking URL prefixes of the carriers whose URL above fixes the page's language, by other language. */
+const translatedPages: Partial<Record<Carrier, ReadonlyMap<string, string>>> = {
+  'Canada Post': new Map([['fr', trackingPages['Canada Post'].replace('/en#', '/fr#')]]),
+  DHL: new Map(
+    ['de-de', 'es-es', 'fr-fr', 'it-it', 'nl-nl', 'pl-pl', 'se-sv'].map((site) => [
+      site.slice(3),
+      `https://www.dhl.com/${site}/home/tracking.html?submit=1&tracking-id=`,
+    ]),
+  ),
+  DPD: new Map([['de', trackingPages.DPD.replace('en_US', 'de_DE')]]),
+}
+
 const otherNames: Readonly<Record<string, Carrier>> = {
   'Austrian Post': 'Österreichische Post',
   'Federal Express': 'FedEx',
@@ -97,13 +109,19 @@ export function fitsTracking(text: string): boolean {
 
 /**
  * Returns the URL that tracks a parcel: a link that staff have entered, either as `url` or as the tracking
- * number, or else the page of a known carrier. Returns null if there is neither.
+ * number, or else the page of a known carrier, in the language of `locale` if the carrier has that. Returns null
+ * if there is neither.
  */
-export function trackingUrl({ carrier = '', tracking = '', url = tracking }: Tracking): string | null {
+export function trackingUrl(
+  { carrier = '', tracking = '', url = tracking }: Tracking,
+  locale = 'en',
+): string | null {
   const given = parseLink(url)
   if (given !== null) return given.href
   const known = tracking === '' ? undefined : findCarrier(carrier)
-  return known === undefined ? null : trackingPages[known] + encodeURIComponent(tracking.replaceAll(' ', ''))
+  if (known === undefined) return null
+  const page = translatedPages[known]?.get(locale.split('-')[0]!) ?? trackingPages[known]
+  return page + encodeURIComponent(tracking.replaceAll(' ', ''))
 }
 
 /**
@@ -133,12 +151,12 @@ export function toTracking(carrier = '', numbers: readonly string[], url = ''): 
  * Renders each tracking number of a shipment, as a link if its URL is known. If the shipment has a link instead
  * of a number, the link's host name stands in for the number.
  */
-export function trackingLinks(shipment: Tracking): (Html | string)[] {
+export function trackingLinks(shipment: Tracking, locale?: string): (Html | string)[] {
   const { carrier, url } = shipment
   const numbers = listTrackingNumbers(shipment)
   return (numbers.length === 0 && url !== undefined ? [url] : numbers).map((tracking, index) => {
     const number = parseLink(tracking)?.host ?? tracking
-    const href = trackingUrl({ carrier, tracking, url: index === 0 ? url : undefined })
+    const href = trackingUrl({ carrier, tracking, url: index === 0 ? url : undefined }, locale)
     return href === null ? number : html`<a href="${href}" rel="noopener">${number}</a>`
   })
 }

@@ -71,6 +71,41 @@ describe('buying', () => {
     expect(toWords(shopper)).toMatch(/mug.*WELCOME10 applied/)
   })
 
+  test('a name and a message with titles reach the card, and the confirmation names the recipient', async () => {
+    const { app } = await startCardShop()
+    const shopper = new Shopper(app)
+    expect((await shopper.open('/products/card')).text).toContain(`min="${app.node.orders.today()}"`)
+    const fields = {
+      'metadata[giftCard.to]': 'bo@example.org',
+      'metadata[giftCard.message]': 'From Mr.Example',
+    }
+    await shopper.send('/cart/items', fields)
+    await shopper.open('/checkout')
+    await shopper.send('/checkout', { ...contact, name: 'Dr.Example' })
+    await callAdmin(app, `orders/${getOrderId(shopper)}/payments`, {
+      reference: 'bank',
+      amount: euros(5_000),
+    })
+
+    const mails = await readMails(app)
+    expect(mails[0]!.text).toMatch(
+      /€50.00\n {2}Message: From Mr. Example\n {2}Recipient’s email: bo@example.org\n/,
+    )
+    expect(mails.find(({ to }) => to === 'bo@example.org')!.text).toMatch(/Mr. Example\s+From Dr. Example/)
+    expect(mails.map(({ text }) => text).join()).not.toContain(': ×')
+  })
+
+  test('the page of a spent card says that it is empty', async () => {
+    const { app } = await startCardShop()
+    const { code } = await issue(app, 100)
+    const shopper = await openCheckout(app, { MUG: 1 })
+    await apply(shopper, code)
+    await shopper.send('/checkout', contact)
+    const { text } = await shopper.post('/gift-card', { code })
+    expect(text).toContain('no balance left')
+    expect(text).not.toContain('Enter this code')
+  })
+
   test('the admin’s preview of a card’s e-mail hides the code', async () => {
     const { app } = await startCardShop()
     const { code } = await issue(app, 5_000, { email: 'bo@example.org' })

@@ -13,9 +13,13 @@ function renderLink(i18n: I18n, { label, url }: Link): string {
   return renderBelow(i18n, label, url)
 }
 
+/** Renders a row. Further lines of its label, such as an item's engraving, are indented below the value. */
 function renderRow(i18n: I18n, { label, value, detail }: Row): string {
-  const name = detail === undefined ? label : `${label} (${detail})`
-  return value.includes('\n') ? renderBelow(i18n, name, value) : i18n.labeled(name, value)
+  const [title = '', ...more] = label.split('\n')
+  const name = detail === undefined ? title : `${title} (${detail})`
+  if (value.includes('\n')) return renderBelow(i18n, [name, ...more].join('\n'), value)
+  const isQuantity = value.startsWith('×')
+  return [isQuantity ? `${name} ${value}` : i18n.labeled(name, value), ...more].join('\n  ')
 }
 
 function renderBlock(i18n: I18n, block: Block): string {

@@ -38,24 +38,45 @@
   addEventListener('pagehide', closeAdded)
 
   /**
+   * Moves each error of the server's notice below the field that it names, and removes the form's earlier
+   * errors. Returns whether the notice has anything left to say.
+   * @param {HTMLFormElement} form
+   * @param {Element} notice
+   */
+  const markFields = (form, notice) => {
+    for (const control of form.querySelectorAll('[aria-invalid]')) control.removeAttribute('aria-invalid')
+    for (const error of form.querySelectorAll('[data-field]')) error.remove()
+    for (const error of notice.querySelectorAll('[data-field]')) {
+      const name = CSS.escape(error.getAttribute('data-field') ?? '')
+      const control = form.querySelector(`[name="${name}"]:not([type=radio], [type=checkbox], [type=hidden])`)
+      control?.setAttribute('aria-invalid', 'true')
+      control?.after(error)
+    }
+    form.querySelector('[aria-invalid]')?.focus()
+    return notice.querySelector('p, .error') !== null
+  }
+
+  /**
    * Adds an item to the cart, and resolves to whether that succeeded. Each call uses a fresh idempotency key,
    * so that the service worker can retry it safely.
-   * @param {string} action
+   * @param {HTMLFormElement} form
    * @param {URLSearchParams} body
    */
-  const add = async (action, body) => {
+  const add = async (form, body) => {
     // Generate the idempotency key with `getRandomValues`, because `randomUUID` works only over HTTPS.
     body.set('key', crypto.getRandomValues(new Uint32Array(4)).join('.'))
-    const response = await fetch(action, { method: 'POST', body, headers: fragmentHeaders })
+    const response = await fetch(form.action, { method: 'POST', body, headers: fragmentHeaders })
     const text = await response.text()
     const fragment = parseHtml(text).querySelector('.added')
+    const isAdded = fragment?.querySelector('.error') === null
     if (!response.ok) showProblem(text)
     // The response is not the "added" notice. The server redirects to the product page if no variant matches
     // the chosen options, so go there.
     else if (fragment === null) location.href = response.url
-    else added.replaceChildren(fragment)
+    else if (markFields(form, fragment)) added.replaceChildren(fragment)
+    else closeAdded()
     showItemCount()
-    return fragment?.querySelector('.error') === null
+    return isAdded
   }
 
   /**
@@ -82,7 +103,7 @@
     waitingChoices.add(choice)
     beginWrite()
     additions = additions.then(async () => {
-      const isDone = await add(form.action, body).catch(showUnreachable)
+      const isDone = await add(form, body).catch(showUnreachable)
       waitingChoices.delete(choice)
       endWrite(isDone)
     })
@@ -128,12 +149,15 @@
   const endChange = async (ctx) => {
     const response = parseHtml(ctx.text ?? '')
     const hasCart = response.getElementById('cart') !== null
-    const refusal = response.querySelector('#cart [role=alert]')
+    const refusal = response.querySelector('#cart [role=alert], #code-error')
     if (hasCart) lastRendered = ctx
     if (ctx !== newest && refusal !== null) showNotice(refusal.textContent)
     // The latest change failed, so show the cart from the last successful response.
     if (ctx === newest && !hasCart && lastRendered !== null)
       await htmx.swap(/** @type {HtmxContext & { text: string }} */ (newest = lastRendered))
+    // Morphing keeps what was typed, so empty the field of a code that has been applied.
+    if (hasCart && ctx.sourceElement.id === 'code-form')
+      /** @type {HTMLFormElement} */ (ctx.sourceElement).reset()
     endWrite(hasCart && refusal === null)
   }
 
@@ -159,10 +183,11 @@
 
   /**
    * The id and row index of the focused element, saved before htmx replaces the cart's HTML, to restore the
-   * focus.
-   * @type {{ id: string, index: number } | null}
+   * focus. The index is null in the summary.
+   * @type {{ id: string, index: number | null } | null}
    */
   let focused = null
+  let isCodeOpen = false
   const controls = () => [...document.querySelectorAll('#cart .cart button.link')]
 
   document.addEventListener('htmx:before:swap', (event) => {
@@ -171,17 +196,24 @@
     if (ctx !== newest) return event.preventDefault()
     const activeElement = document.activeElement ?? document.body
     const row = activeElement.closest('#cart li')
-    focused = activeElement.closest('#cart')
-      ? { id: activeElement.id, index: controls().findIndex((one) => row?.contains(one)) }
-      : null
+    const index = activeElement.closest('.cart-end')
+      ? null
+      : controls().findIndex((one) => row?.contains(one))
+    focused = activeElement.closest('#cart') ? { id: activeElement.id, index } : null
+    isCodeOpen = document.querySelector('#discount-panel[open]') !== null
   })
 
   document.addEventListener('htmx:after:swap', () => {
+    // The server closes the field for a code unless a discount code is applied, which would move the totals.
+    if (isCodeOpen) document.getElementById('discount-panel')?.setAttribute('open', '')
     if (focused === null || (document.activeElement ?? document.body) !== document.body) return
     const { id, index } = focused
     focused = null
     const next =
-      document.getElementById(id) ?? controls()[Math.min(Math.max(index, 0), controls().length - 1)]
+      document.getElementById(id) ??
+      (index === null
+        ? document.querySelector('#discount-panel summary')
+        : controls()[Math.min(Math.max(index, 0), controls().length - 1)])
     ;(next ?? document.querySelector('#cart h1'))?.focus()
   })
 

@@ -1,6 +1,7 @@
 import { sumBy } from 'es-toolkit/math'
 import type { Context } from 'hono'
 import { html } from 'hono/html'
+import { itemCountCookieName } from '#http/core/auth/cookies.ts'
 import type { AppContext, AppRequest } from '#http/core/context.ts'
 import { sessionLifetimeMs } from '#http/core/limits.ts'
 import {
@@ -34,6 +35,7 @@ import { isPricedByAddress } from '#http/shop/quotes/hooks.ts'
 import type { CartQuote } from '#http/shop/quotes/serializers.ts'
 import { totalsHtml } from '#http/shop/quotes/totals.ts'
 import type { CartItemView, CartLineView, CartView } from '#node/shop/carts/cart.ts'
+import type { Quote } from '#node/shop/quotes/quote.ts'
 import { getStore } from '#node/shop/quotes/shipping.ts'
 import type { Shortage } from '#node/shop/stock/stock.ts'
 
@@ -141,6 +143,12 @@ export function giftRows(shop: AppContext, quoted: CartQuote): Html[] {
   )
 }
 
+/** Returns the quote for the totals below `giftRows`, which must not list the gifts again. */
+export function omitGifts({ quote }: CartQuote): Quote {
+  const { promotions } = quote
+  return promotions ? { ...quote, promotions: promotions.filter(({ type }) => type !== 'gift') } : quote
+}
+
 /** Renders how much more the shopper must spend to get free shipping, or nothing if that doesn't apply. */
 export function freeShippingHint(i18n: I18n, quoted: CartQuote, currency: string): Html | '' {
   if (quoted.missingForFreeShipping === null) return ''
@@ -155,7 +163,8 @@ export function freeShippingHint(i18n: I18n, quoted: CartQuote, currency: string
 export function estimateHtml(shop: AppContext, cart: CartView, estimate: CartQuote, country?: string): Html {
   const { i18n, node } = shop
   const settings = node.quotes.checkoutSettings
-  if (!isPricedByAddress(shop)) return totalsHtml(i18n, estimate.quote, cart.currency, undefined, 'total')
+  const quote = omitGifts(estimate)
+  if (!isPricedByAddress(shop)) return totalsHtml(i18n, quote, cart.currency, undefined, 'total')
   const note =
     estimate.quote.shippingMethod === null
       ? i18n.t('cart.estimateLater')
@@ -163,8 +172,7 @@ export function estimateHtml(shop: AppContext, cart: CartView, estimate: CartQuo
   const blocked = estimate.shippingProblem === 'no-rate' && describeBlockage(shop, estimate, country)
   return html`${blocked ? paragraph(blocked, 'notice') : freeShippingHint(i18n, estimate, cart.currency)}
     <div>
-      ${totalsHtml(i18n, estimate.quote, cart.currency, i18n.t('cart.estimate'), 'total')}
-      ${smallText(note, 'muted')}
+      ${totalsHtml(i18n, quote, cart.currency, i18n.t('cart.estimate'), 'total')} ${smallText(note, 'muted')}
     </div>`
 }
 
@@ -175,7 +183,7 @@ export function estimateHtml(shop: AppContext, cart: CartView, estimate: CartQuo
  */
 export function itemCountCookie(shop: AppContext, context: Context, cart: Pick<CartView, 'items'>): string {
   const count = sumBy(cart.items, ({ quantity }) => quantity)
-  return shop.cookies.create(context, 'souk_items', String(count), {
+  return shop.cookies.create(context, itemCountCookieName, String(count), {
     httpOnly: false,
     sameSite: 'Lax',
     maxAge: sessionLifetimeMs / 1_000,

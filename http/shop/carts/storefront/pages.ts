@@ -33,12 +33,12 @@ import {
   toSelector,
 } from '#http/shop/carts/actions.ts'
 import { forgetOthersEntries } from '#http/shop/carts/entries.ts'
-import { checkChange } from '#http/shop/carts/fields.ts'
+import { checkChange, toControlName, type FieldProblem } from '#http/shop/carts/fields.ts'
 import { planEnteredCards } from '#http/shop/carts/gift-cards.ts'
 import { chargeMetadata, newMetadataField, readMetadataFields } from '#http/shop/carts/metadata.ts'
 import { resolveVariant } from '#http/shop/catalog/storefront/product-page.ts'
 import { saveCode } from '#http/shop/discounts/link.ts'
-import { quantityMax, type CartChange, type CartView } from '#node/shop/carts/cart.ts'
+import { quantityMax, type CartChange, type CartItemView, type CartView } from '#node/shop/carts/cart.ts'
 import { normalizeCode } from '#node/shop/discounts/discount.ts'
 import { hasErrorCode, SoukError, isSoukError } from '#util/errors.ts'
 import { invalidRequest } from '#util/field-errors.ts'
@@ -95,7 +95,7 @@ type CartFormResult = { readonly cart: CartView; readonly response: View | Respo
  * Builds the response for a request from a script, with only the error message instead of the whole cart
  * page.
  */
-type ErrorFragment = (shop: AppContext, text: string) => Promise<Response>
+type ErrorFragment = (shop: AppContext, text: string, problems?: readonly FieldProblem[]) => Promise<Response>
 
 /**
  * Defines the POST route of a form that changes the cart. A visitor without a session gets a guest session.
@@ -127,6 +127,18 @@ async function guestSession(request: AppRequest): Promise<Shopper> {
   return request.shop.tokens.issue(user.id, sessionsSince)
 }
 
+/** The data of an error that has its own `text` for the shopper, and perhaps the `problems` of custom fields. */
+type ShopperError = { readonly text?: string; readonly problems?: readonly FieldProblem[] }
+
+/** Responds with why an item was not added. The cart's script moves each problem to the field that it names. */
+async function additionError(shop: AppContext, text: string, problems?: readonly FieldProblem[]) {
+  const errors = problems?.map(
+    ({ key, message }) =>
+      html`<small class="error" role="alert" data-field="${toControlName(key)}">${message}</small>`,
+  )
+  return await noticeFragment(shop, errors ? html`${errors}` : paragraph(text, 'error'))
+}
+
 /** Renders the unchanged cart with an error message. Rethrows errors that have no such message. */
 async function cartErrorResult(
   { shop, context, shopper }: CartFormRequest<unknown>,
@@ -135,11 +147,11 @@ async function cartErrorResult(
 ): Promise<CartFormResult> {
   const key = isSoukError(error) ? cartErrors[error.code] : undefined
   if (key === undefined) throw error
-  const text =
-    ((error as SoukError).data['text'] as string | undefined) ?? shop.i18n.t(key, { max: quantityMax })
+  const { text = shop.i18n.t(key, { max: quantityMax }), problems } = (error as SoukError)
+    .data as ShopperError
   const cart = await readCart(shop, shopper.claims.user)
   const view = cartView(shop, cart, await estimateCart({ shop, context }, cart), { error: text })
-  if (wantsFragment(context)) return { cart, response: (await errorFragment?.(shop, text)) ?? view }
+  if (wantsFragment(context)) return { cart, response: (await errorFragment?.(shop, text, problems)) ?? view }
   const status = hasErrorCode(error, 'invalid-request') ? 400 : 409
   return { cart, response: { ...view, status } }
 }
@@ -169,10 +181,9 @@ function readLine(i18n: I18n, form: z.output<typeof addForm>) {
  * @throws `invalid-request` with a `text` for the shopper
  */
 function requireValidFields(shop: AppContext, change: CartChange): void {
-  const text = checkChange(shop, change)
-    .map(({ message }) => message)
-    .join(' ')
-  if (text !== '') throw new SoukError('invalid-request', 'metadata: not valid', { text })
+  const problems = checkChange(shop, change)
+  const text = problems.map(({ message }) => message).join(' ')
+  if (text !== '') throw new SoukError('invalid-request', 'metadata: not valid', { text, problems })
 }
 
 /**
@@ -209,12 +220,27 @@ async function applyChange(
   return cart
 }
 
+/**
+ * Lowers a line that an addition has raised above the cart page's limit, and says so. Checking before the
+ * addition would cost every addition a read of the cart.
+ */
+async function limitQuantity(request: CartFormRequest<unknown>, item: CartItemView, additionKey: string) {
+  const { shop, context } = request
+  const change = quantityChange(withMetadata({ variant: item.variant }, item.metadata), quantityMax)
+  const cart = await applyChange(request, change, deriveIdempotencyKey(additionKey, 'limit'))
+  if (!wantsFragment(context)) return { cart, response: seeOther(shop, '/cart?limited=true') }
+  return { cart, response: await additionError(shop, shop.i18n.t('cart.limited', { max: quantityMax })) }
+}
+
 async function add(request: CartFormRequest<z.output<typeof addForm>>) {
   const { shop, context, shopper, form } = request
   const count = requireQuantity(form.quantity, 1)
   const selector = readLine(shop.i18n, form)
   const change = { kind: 'add', ...selector, quantity: count } as const
-  const cart = await applyChange(request, change, form.key ?? deriveAdditionKey(request, shopper, change))
+  const key = form.key ?? deriveAdditionKey(request, shopper, change)
+  const cart = await applyChange(request, change, key)
+  const item = findItem(cart, selector)
+  if (item !== undefined && item.quantity > quantityMax) return await limitQuantity(request, item, key)
   if (!wantsFragment(context)) return { cart, response: seeOther(shop, '/cart') }
   return { cart, response: await addedNotice(request, cart, selector, count) }
 }
@@ -279,10 +305,8 @@ async function changeCode(visit: Visit): Promise<View | Response> {
       ? await enterCode(visit, cart, code)
       : (await planEnteredCards(visit, cart, 0, { step })).cookies
   if (typeof result !== 'string') return seeOther(shop, '/cart', ...result)
-  return {
-    ...cartView(shop, cart, await estimateCart(visit, cart), { codeError: { code, text: result } }),
-    status: 422,
-  }
+  const view = cartView(shop, cart, await estimateCart(visit, cart), { codeError: { code, text: result } })
+  return wantsFragment(context) ? view : { ...view, status: 422 }
 }
 
 /** The `/cart` page and the routes of its forms. */
@@ -291,13 +315,15 @@ export const cartPages = [
     const { i18n } = shop
     if (shopper === null) return titledView(i18n.t('cart.title'), emptyCart(i18n))
     const cart = await readCart(shop, shopper.claims.user)
-    const leftOut = context.req.query('missing') === 'true'
+    const error =
+      (context.req.query('missing') === 'true' && i18n.t('cart.leftOut')) ||
+      (context.req.query('limited') === 'true' && i18n.t('cart.limited', { max: quantityMax }))
     const estimate = await estimateCart({ shop, context }, cart)
-    const view = cartView(shop, cart, estimate, leftOut ? { error: i18n.t('cart.leftOut') } : {})
+    const view = cartView(shop, cart, estimate, error ? { error } : {})
     const nextAddition = shop.auth.createShopperCookie(context, shopper, additionCookie, randomUUID())
     return { ...view, cookies: [itemCountCookie(shop, context, cart), nextAddition, ...estimate.cookies] }
   }),
-  cartForm('/cart/items', addForm, add, (shop, text) => noticeFragment(shop, paragraph(text, 'error'))),
+  cartForm('/cart/items', addForm, add, additionError),
   cartForm('/cart/change', changeForm, change),
   visitors.post('/cart/code', costs.remote, changeCode),
 ]

@@ -12,7 +12,6 @@ import {
   quietNotice,
   smallText,
   textLink,
-  postForm,
 } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
@@ -39,6 +38,9 @@ import {
 } from './components.ts'
 import { type Estimate } from './estimate.ts'
 
+/** The htmx attributes of a form that updates the cart in place, after the earlier changes. */
+const swapsCart = html`hx-sync="#cart:queue all" hx-target="#cart" hx-select="#cart" hx-swap="outerMorph"`
+
 /** Wraps `content` in a form that updates the cart in place with htmx. */
 export function cartChangeForm(content: Html): Html {
   return html`<form
@@ -48,10 +50,22 @@ export function cartChangeForm(content: Html): Html {
     autocomplete="off"
     hx-post="/cart/change"
     hx-trigger="change, submit"
-    hx-sync="#cart:queue all"
-    hx-target="#cart"
-    hx-select="#cart"
-    hx-swap="outerMorph"
+    ${swapsCart}
+  >
+    ${content}
+  </form>`
+}
+
+/** Wraps `content` in a form that applies or removes a code in place. Screen readers announce the result. */
+function codeForm(id: string, content: Html): Html {
+  return html`<form
+    id="${id}"
+    class="change"
+    method="post"
+    action="/cart/code"
+    hx-post="/cart/code"
+    aria-live="polite"
+    ${swapsCart}
   >
     ${content}
   </form>`
@@ -171,12 +185,10 @@ function cartList(shop: AppContext, cart: CartView, estimate: Estimate, { codeEr
     </ul>
     <div class="cart-end">
       ${note && code === undefined && paragraph(note, 'notice breakable')}
-      <form method="post" action="/cart/code">
-        ${codePanel(shop, cart, { action, applied: code, note, error: codeError ?? null })}
-      </form>
+      ${codeForm('code-form', codePanel(shop, cart, { action, applied: code, note, error: codeError ?? null }))}
       ${isMixed && quietNotice(i18n.t('giftCard.first'))}
       ${estimateHtml(shop, cart, quoted, estimate.country)} ${noTaxNote(shop)}
-      ${cards && postForm('/cart/code', cards)}
+      ${cards && codeForm('cards-form', cards)}
       ${
         cart.items.every((item) => isAvailable(shop, item))
           ? html`<a role="button" id="checkout" href="/checkout">${i18n.t('cart.checkout')}</a>`
@@ -211,5 +223,5 @@ export function cartView(
     <form method="post">${cartNotices.render(shop, cart)}</form>
     ${cart.items.length === 0 ? emptyCart(i18n, cart.complete) : cartList(shop, cart, estimate, messages)}
   </section>`
-  return { title: i18n.t('cart.title'), body, cookies: estimate.cookies }
+  return { title: i18n.t('cart.title'), body, href: '/cart', cookies: estimate.cookies }
 }

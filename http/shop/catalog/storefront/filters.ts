@@ -15,7 +15,7 @@ import type { productsQuery } from '#http/shop/catalog/schemas.ts'
 import type { FacetCount, ProductFacets } from '#node/shop/search/product-query.ts'
 import type { Currency } from '#util/currencies.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
-import { orderTotalMax } from '#util/money.ts'
+import { priceAmountMax } from '#util/money.ts'
 import type { Translate } from '#util/text-contexts.ts'
 
 /** What the facet menus need to render their links. */
@@ -50,25 +50,29 @@ export function toFilter(query: z.output<typeof productsQuery>): FormValues {
 
 /**
  * Returns the non-empty query parameters, with the typed prices `from` and `to` converted to minor units. It
- * leaves out both typed prices if one is mistyped, such as `abc` or `-5`.
+ * leaves out both typed prices if one is mistyped, such as `abc` or `-5`. A range from 70 to 20 is read as
+ * 20 to 70.
  */
 export function parseTypedFilters(query: FormValues, currency: Currency) {
   const { from, to, ...params } = Object.fromEntries(
     Object.entries(query).filter(([name]) => query[name] !== ''),
   )
-  const [min, max] = [from, to].map((text) => text && parseTypedPrice(text, currency))
-  const isPriceInvalid = [min, max].some((amount) => amount !== undefined && typeof amount !== 'number')
-  if (!isPriceInvalid && from) params['minPrice'] = String(min)
-  if (!isPriceInvalid && to) params['maxPrice'] = String(max)
-  return { params, isPriceInvalid }
+  const [low, high] = [from, to].map((text) => (text === undefined ? text : parseTypedPrice(text, currency)))
+  if (low === null || high === null) return { params, isPriceInvalid: true }
+  if (low !== undefined) params['minPrice'] = String(Math.min(low, high ?? low))
+  if (high !== undefined) params['maxPrice'] = String(Math.max(high, low ?? high))
+  return { params, isPriceInvalid: false }
 }
 
-/** Converts a typed price to minor units. Accepts both `€1,000.50` and `1.000,50 €`, but no other currency. */
+/**
+ * Converts a typed price to minor units, and lowers it to the highest price that a product can have. Accepts both
+ * `€1,000.50` and `1.000,50 €`, but no other currency.
+ */
 function parseTypedPrice(text: string, currency: Currency): number | null {
   // A filter changes nothing and shows its bounds, so `1.000` gets its usual reading without a question.
   const written: Written = { text: text.trim(), settle: (_, usual) => usual?.reading }
-  const read = readAmount(written, currency, { max: orderTotalMax })
-  return isRefusal(read) ? null : read.amount
+  const read = readAmount(written, currency, { max: Number.MAX_SAFE_INTEGER })
+  return isRefusal(read) ? null : Math.min(read.amount, priceAmountMax)
 }
 
 /** Returns the URL of the list with a `change` to its filters. An empty value removes a filter. */

@@ -108,7 +108,7 @@ function shipmentItems(shop: AppContext, order: OrderRecord, shipment: Shipment)
 
 function parcel(shop: AppContext, order: OrderRecord, shipment: Shipment): Block[] {
   const { i18n } = shop
-  const url = trackingUrl(shipment)
+  const url = trackingUrl(shipment, i18n.locale)
   const address = paragraph(destinationLines(i18n, order).join('\n'))
   return [
     ...table('facts', [

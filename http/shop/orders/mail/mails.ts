@@ -211,11 +211,10 @@ function refused(shop: AppContext, order: OrderRecord): Content {
 function keepDeclared(shop: AppContext, metadata: Metadata): Metadata {
   const fields = listFields(shop, 'line')
   return Object.fromEntries(
-    Object.entries(metadata).filter(
-      ([key]) =>
-        fields.find((field) => field.key === key)?.check(shop.i18n, metadata[key]!) === null &&
-        !hasLink(metadata[key]!),
-    ),
+    Object.entries(metadata).filter(([key, value]) => {
+      const field = fields.find((one) => one.key === key)
+      return field?.check(shop.i18n, value) === null && (field.checksLinks === true || !hasLink(value))
+    }),
   )
 }
 
@@ -224,7 +223,7 @@ function keepDeclared(shop: AppContext, metadata: Metadata): Metadata {
  * place such an order with somebody else's email address, and could otherwise use the shop to send spam.
  *
  * A declared field of an order line, such as an engraving, is the exception, because buyers proofread it before
- * they pay. It is removed only if it contains a link.
+ * they pay. It is removed only if it contains a link that its field does not allow.
  */
 function omitTypedText(shop: AppContext, order: OrderRecord): OrderRecord {
   const rest = { ...order }

@@ -22,7 +22,7 @@ import {
 /** Renders a shipment's carrier and tracking numbers for the shopper. */
 function trackingHtml(i18n: I18n, shipment: Shipment): Html | '' {
   const { carrier } = shipment
-  const numbers = trackingLinks(shipment).map((link, index) => [index > 0 && ', ', link])
+  const numbers = trackingLinks(shipment, i18n.locale).map((link, index) => [index > 0 && ', ', link])
   if (carrier === undefined && numbers.length === 0) return ''
   return html`<p class="shipment">
     ${carrier !== undefined && i18n.t('shipment.carrier', { carrier })}

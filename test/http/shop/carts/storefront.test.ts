@@ -80,9 +80,30 @@ test.each(['0', '', 'abc', '-1', '1.5', '1000'])(
   },
 )
 
-test('an item whose additions sum to more than the limit of 999 can be removed, and undo restores 999', async () => {
+test('an addition that would exceed 999 stops there, and says so', async () => {
   const { shopper } = await visit()
-  for (const key of ['a', 'b']) await shopper.post('/cart/items', { sku: 'LAMP', quantity: '999', key })
+  await shopper.post('/cart/items', { sku: 'LAMP', quantity: '2', key: 'a' })
+  await shopper.post('/cart/items', { sku: 'LAMP', quantity: '999', key: 'b' })
+  expect(shopper.text).toContain('You can order up to 999 of one item')
+  expect(shopper.form('/cart/change')['quantity']).toBe('999')
+  const { text } = await shopper.post('/cart/items', { sku: 'LAMP', quantity: '1', key: 'c' }, htmxHeaders)
+  expect(text).toMatch(/class="error">You can order up to 999/)
+  expect(shopper.cookie('souk_items')).toBe('999')
+})
+
+test.each(['/cart', '/login'])('%s deletes the item count of a session that has ended', async (path) => {
+  const { app, shopper } = await visit()
+  await shopper.post('/cart/items', { sku: 'LAMP', quantity: '2', key: 'a' })
+  const [cookie = ''] = /\S*souk_items=2/.exec(shopper.cookieHeader) ?? []
+  const { headers } = await fetchFrom(app, path, { headers: { cookie } })
+  expect(headers.getSetCookie()).toContainEqual(expect.stringMatching(/souk_items=; Max-Age=0/))
+})
+
+test('an item whose additions through the API sum to more than the limit of 999 can be removed, and undo restores 999', async () => {
+  const { shopper } = await visit()
+  await shopper.post('/cart/items', { sku: 'LAMP', quantity: '999', key: 'a' })
+  await shopper.open('/api/cart/items', { json: { sku: 'LAMP', quantity: 999 } })
+  await shopper.open('/cart')
   expect(shopper.form('/cart/change')['quantity']).toBe('1998')
   const removed = await shopper.post(
     '/cart/change',

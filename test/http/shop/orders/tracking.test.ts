@@ -107,3 +107,13 @@ test('the shipping forms are prefilled with the carrier of the last parcel', asy
   ])
     expect(text).toContain('name="carrier" value="Hermes"')
 })
+
+test.each([
+  ['DHL', 'fr-CH', 'dhl.com/fr-fr/'],
+  ['DHL', 'sv', 'dhl.com/se-sv/'],
+  ['DHL', 'cs', 'dhl.com/global-en/'],
+  ['Canada Post', 'fr-CA', 'track-reperage/fr#'],
+  ['DPD', 'de', '/de_DE/'],
+])('the tracking page of %s for a shopper in %s has %s in its URL', (carrier, locale, part) => {
+  expect(trackingUrl({ carrier, tracking: '123' }, locale)).toContain(part)
+})

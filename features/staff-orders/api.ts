@@ -1,5 +1,6 @@
 /** The admin endpoints that create, edit and exchange orders. */
 
+import { groupIdSchema } from '#node/shop/groups/group.ts'
 import { z } from '@hono/zod-openapi'
 import type { AppContext } from '#http/core/context.ts'
 import { administrator, JsonResult, type AdminRequest } from '#http/core/routes/endpoint.ts'
@@ -103,6 +104,7 @@ const createBody = requestObject('NewStaffOrder', {
   metadata: newMetadataField.describe('Only staff see it'),
   locale: z.string().optional().describe('The customer’s language, such as `fr`. Default: the shop’s own'),
   currency: currencySchema.optional().describe('Of the order and its amounts. Default: the shop’s own'),
+  group: groupIdSchema.optional().describe('The id of the customer group whose percentages apply to the lines without `unitPrice`. Default: none, even for a member'),
   taxExemption: buyerExemptionSchema.optional().describe('Charges no tax. Check the buyer’s VAT ID yourself'),
 })
 const editBody = requestObject('OrderEdit', {

@@ -1,5 +1,6 @@
 /** The form with which staff create, edit or exchange an order. All its state is in its fields. */
 
+import type { Group } from '#node/shop/groups/group.ts'
 import { randomUUID } from 'node:crypto'
 import { mapValues } from 'es-toolkit/object'
 import { noteLengthMax, pickAddress } from '#crdt/order-details.ts'
@@ -94,6 +95,23 @@ export function formatPriceField(shop: AppContext, price: number, currency: Curr
 function listRows(typed: FormValues): number[] {
   const rows = Object.keys(typed).flatMap((name) => /^variant-(\d{1,6})$/.exec(name)?.[1] ?? [])
   return rows.map(Number).slice(0, orderLinesMax)
+}
+
+/** The choice of no customer group. No id of a group can be that. */
+export const noGroup = '-'
+
+/**
+ * Returns the values of a new order's form with `listedGroup`, the group that lists the typed e-mail address.
+ * It applies unless staff choose a `group`.
+ */
+export async function withListedGroup({ node }: AppContext, { kind }: Task, typed: FormValues): Promise<FormValues> {
+  const group = kind === 'create' ? await node.groups.findForAddress(typed['email'] ?? '') : undefined
+  return { ...typed, listedGroup: group?.id ?? '' }
+}
+
+/** Returns the customer group of a new order. `typed` comes from `withListedGroup`. */
+export function readGroup({ node }: AppContext, typed: FormValues): Group | undefined {
+  return node.groups.find(typed['group'] || typed['listedGroup'])
 }
 
 /** What prefills the form for a customer. */
@@ -296,6 +314,7 @@ export function readDraftForm(shop: AppContext, { kind, order }: Task, typed: Fo
       metadata,
       personalKeys: listDeclaredKeys(shop, metadata),
       locale: readLocale(shop, typed['locale']),
+      group: readGroup(shop, typed)?.id,
       currency: currency.isOwn ? undefined : currency.code,
     })
     return { draft: { ...draft, contact, exemption, note, ...fields }, currency, rows, errors, ...others }

@@ -40,6 +40,7 @@ import {
   type ReadForm,
   type Task,
   withCustomer,
+  withListedGroup,
 } from './form.ts'
 import type { Draft, Preview } from './node/draft.ts'
 import { findEditProblem, findExchangeProblem } from './node/problems.ts'
@@ -180,7 +181,8 @@ async function submit(visit: AdminVisit, kind: Task['kind']): Promise<View | Res
   const { shop, context } = visit
   const { customer, ...sent } = applyButton(shop, task, await readForm(context))
   const isChoice = customer !== undefined && kind === 'create'
-  const typed = isChoice ? withCustomer(shop, sent, await customersOf(shop).get(customer)) : sent
+  const entered = isChoice ? withCustomer(shop, sent, await customersOf(shop).get(customer)) : sent
+  const typed = await withListedGroup(shop, task, entered)
   const outdated = listOutdatedPrices(typed)
   if (outdated.length > 0) {
     const cleared = { ...typed, ...Object.fromEntries(outdated.map((key) => [key, ''])) }
@@ -236,7 +238,8 @@ async function start(visit: AdminVisit, kind: Task['kind']): Promise<View> {
   const customer = from === undefined ? null : await customersOf(shop).get(from).catch(ignoreNotFound)
   const prefill =
     task.kind === 'exchange' && (await prefills.list(shop)[0]?.read(visit, task.order, task.kind))
-  return await show(shop, task, { ...createValues(shop, task, customer ?? {}), ...prefill }, undefined, false)
+  const typed = await withListedGroup(shop, task, { ...createValues(shop, task, customer ?? {}), ...prefill })
+  return await show(shop, task, typed, undefined, false)
 }
 
 const paths = {

@@ -49,7 +49,7 @@ import { canSell, type StockItem } from '#node/shop/stock/stock.ts'
 import type { StoreId } from '#node/shop/stock/stores.ts'
 import type { VariantId } from '#util/ids.ts'
 import { metadataValueLengthMax } from '#util/metadata.ts'
-import { createDraftInputs, formatPriceField, listTextFields, type Task } from './form.ts'
+import { createDraftInputs, formatPriceField, listTextFields, noGroup, readGroup, type Task } from './form.ts'
 import type { Preview } from './node/draft.ts'
 import { countExchangeable } from './node/problems.ts'
 
@@ -255,6 +255,21 @@ function customerSearchHtml({ form, customers }: DraftPage): Html {
   return liveSearch(form, input, 'customers', items, t('No customers found.'))
 }
 
+/** Renders the choice of a new order's customer group, in a shop that has any. */
+function groupField({ shop, form }: DraftPage): Html | '' {
+  const groups = shop.node.groups.list().map(({ id, name }): Choice => [id, name])
+  if (groups.length === 0) return ''
+  const choices: Choice[] = [['', t('That of the email address')], [noGroup, t('No group')], ...groups]
+  return field(form, { name: 'group', label: t('Customer group'), choices, isOptional: true, marker: '' })
+}
+
+/** Says which customer group prices the new items. */
+function groupNote({ shop, task: { order }, form }: DraftPage): Html | '' {
+  const group = order === null ? readGroup(shop, form.typed) : shop.node.groups.find(order.group)
+  if (group === undefined) return ''
+  return mutedText(t('New items get the prices of {name}, unless you enter a price.', { name: group.name }))
+}
+
 function customerHtml(page: DraftPage): Html {
   const { shop, form } = page
   const { admin } = shop.branding
@@ -266,6 +281,7 @@ function customerHtml(page: DraftPage): Html {
   return section(t('Customer'), [
     customerSearchHtml(page),
     email.definition.render(form, 'email'),
+    groupField(page),
     choices.length > 1 ? field(form, { name: 'locale', label: t('Language'), choices }) : '',
     html`<div id="customer" ${refreshes('customer', 'change from:#country')}>
       ${addressFields(admin, form)}
@@ -387,7 +403,7 @@ function summaryHtml(page: DraftPage): Html {
     <button name="confirm" value="${preview.current.total}">${action}</button>`
   return html`<section id="summary" class="box" ${refreshes('summary', 'change')}>
     <h2>${t('Summary')}</h2>
-    ${preview.lines.length > 0 && totals}
+    ${groupNote(page)} ${preview.lines.length > 0 && totals}
     ${obstacle === null ? confirm : html`<p role="status">${obstacle}</p>`}
   </section>`
 }

@@ -66,11 +66,11 @@ export function loadSubject(tables: OrderRows, draft: Draft, id?: OrderId): Subj
   const named = draft.edit ?? draft.exchange
   const base = named === undefined ? null : tables.orders.get(named.order)
   if (base !== null)
-    return { draft, base, user: base.user, contact: base.contact, conversion: base.conversion }
+    return { draft, base, user: base.user, contact: base.contact, conversion: base.conversion, group: base.group }
   const currency = draft.currency === undefined ? undefined : tables.currency.resolve(draft.currency)
   const conversion = isFurther(currency) ? currency : undefined
   const user = createGuestId(tables.clusterTimeMs(), Buffer.from(id?.slice(1) ?? '', 'hex'))
-  return named === undefined ? { draft, base, user, contact: draft.contact, conversion } : null
+  return named === undefined ? { draft, base, user, contact: draft.contact, conversion, group: draft.group } : null
 }
 
 /**
@@ -99,13 +99,16 @@ function applyDraft(
 }
 
 /**
- * Takes the stock that a plan needs, and puts back the stock that it frees. If the discount code changes,
- * releases the order's use of the old code, and counts a use of the new code.
+ * Takes the stock that a plan needs, puts back the stock that it frees, and counts a use of each promotion that
+ * the order gains. If the discount code changes, releases the order's use of the old code, and counts a use of the new code.
  */
 function reserve(tables: OrderRows, order: OrderRecord, plan: DraftPlan, index: LogIndex): void {
   const { stock, discounts } = tables
   for (const taken of plan.units)
     stock.add({ ...taken, units: -taken.units }, { reason: 'order', order: order.id }, index)
+  // An exchange repeats the promotions of its original order, and uses none.
+  const gained = plan.items.quote.promotions?.slice(order.quote?.promotions?.length)
+  if (order.exchangeFor === undefined) discounts.addUses(gained, 1)
   const held = order.quote?.discountCode
   const code = plan.items.quote.discountCode
   if (held?.id === code?.id) return
@@ -135,7 +138,7 @@ function toLineMetadata({ base }: Subject, plan: DraftPlan): OrderRecord['lineMe
 function toNewOrder(
   tables: OrderRows,
   { id, hash, by }: z.infer<typeof createBody>,
-  { draft, base, user, contact, conversion }: Subject,
+  { draft, base, user, contact, conversion, group }: Subject,
   items: OrderItems,
   atMs: number,
 ): OrderRecord {
@@ -155,6 +158,7 @@ function toNewOrder(
     ...omitUndefined({
       conversion,
       contact,
+      group,
       erasure: base?.erasure,
       locale: (base ?? draft).locale,
       note: draft.note,

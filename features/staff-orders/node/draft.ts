@@ -3,6 +3,7 @@
  * currency, and include tax only if the shop's prices do.
  */
 
+import { groupIdSchema } from '#node/shop/groups/group.ts'
 import { z } from 'zod'
 import { orderDetailsSchema } from '#crdt/order-details.ts'
 import { orderLinesMax } from '#node/shop/carts/cart.ts'
@@ -78,6 +79,8 @@ export const draftSchema = z.object({
   locale: requestLocaleSchema,
   /** The currency of a new order, unless it is the shop's own. An edit or an exchange has that of its order. */
   currency: currencySchema.optional(),
+  /** The customer group of a new order, whose percentages apply. An edit or an exchange has that of its order. */
+  group: groupIdSchema.optional(),
   /** Set for an edit: the order whose items the draft's `lines` replace. */
   edit: baseSchema.optional(),
   /** Edits an order although it is being packed. */
@@ -93,7 +96,7 @@ export const draftSchema = z.object({
 export type Draft = z.infer<typeof draftSchema>
 
 /** A draft, with the order that it edits or exchanges, its customer, and the rule that converts its prices. */
-export type Subject = Pick<OrderRecord, 'user' | 'contact' | 'conversion'> & {
+export type Subject = Pick<OrderRecord, 'user' | 'contact' | 'conversion' | 'group'> & {
   readonly draft: Draft
   readonly base: OrderRecord | null
   /**

@@ -4,6 +4,7 @@
  * size from M to L continues the shirt's line.
  */
 
+import type { Discount } from '#node/shop/discounts/discount.ts'
 import { sum, sumBy } from 'es-toolkit/math'
 import { getQuote, getRemainder } from '#node/shop/orders/ledger/credits.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
@@ -44,6 +45,8 @@ export type Part = Omit<Draft['lines'][number], 'line'> & {
    */
   readonly given: number
   readonly reduction: number
+  /** The group's percentage that a new item gets. Its saving is not yet in `reduction`. */
+  readonly promotion?: Discount | undefined
   /** Set if the part is a gift that the order has, or had before its last edit. */
   readonly isGift?: true | undefined
   /**
@@ -53,6 +56,9 @@ export type Part = Omit<Draft['lines'][number], 'line'> & {
   readonly formerPrice?: number
 }
 
+/** The group's percentage for the new items of a draft's line, by the index of that line. */
+export type RowPromotions = ReadonlyMap<number, Discount>
+
 /** Units of an order's line that a draft's line takes over. */
 type Claim = { readonly origin: number; readonly units: number }
 
@@ -60,8 +66,9 @@ const sumUnits = (claims: readonly Claim[]): number => sumBy(claims, (claim) => 
 
 const unclaimed = { origin: -1, taken: 0, staying: 0, given: 0, reduction: 0 }
 
-/** Returns the code of the promotion whose reduction or gift a part takes over from `order`, if any. */
+/** Returns the code of the promotion that a part gets, or whose reduction or gift it takes over from `order`. */
 export function findPromotion(order: OrderRecord | null, part: Part): string | undefined {
+  if (part.promotion !== undefined) return part.promotion.code
   return part.reduction > 0 || part.isGift ? order?.quote?.lines[part.origin]?.promotion : undefined
 }
 
@@ -182,8 +189,8 @@ function withShares(order: OrderRecord, parts: readonly Part[]): Part[] {
  * unit would remove some of it.
  */
 function join(parts: readonly Part[]): Part[] {
-  const describe = ({ unitPrice, metadata, isGift }: Part): string =>
-    JSON.stringify([unitPrice, metadata, isGift])
+  const describe = ({ unitPrice, metadata, isGift, promotion }: Part): string =>
+    JSON.stringify([unitPrice, metadata, isGift, promotion?.id])
   const joined: Part[] = []
   for (const part of parts) {
     const last = joined.at(-1)
@@ -312,8 +319,9 @@ export function listParts(
   draft: Draft,
   order: OrderRecord | null,
   isTaxedAnew: boolean,
+  promotions: RowPromotions,
 ): Part[] {
-  if (order === null) return draft.lines.map((wanted, row) => ({ ...wanted, ...unclaimed, row }))
+  if (order === null) return draft.lines.map((wanted, row) => ({ ...wanted, ...unclaimed, row, promotion: promotions.get(row) }))
   const shipped = countReturnable(order)
   const earlier = [...listRemoved(order), ...listReturned(tables, order)].filter(({ isGift }) => !isGift)
   const continued = new Set<number>()
@@ -335,7 +343,9 @@ export function listParts(
         metadata = order.lineMetadata?.[origin] ?? undefined,
       } = wanted
       const isGift = unitPrice === 0 ? old?.isGift : undefined
-      return { ...unclaimed, row, origin, variant, quantity, unitPrice, metadata, isGift }
+      const isContinued = !isAdded && (old!.variant === variant || isSameProduct(tables, variant, old!))
+      const promotion = isContinued ? undefined : promotions.get(row)
+      return { ...unclaimed, row, origin, variant, quantity, unitPrice, metadata, isGift, promotion }
     }
     const claimed = claims.flatMap(({ origin, units }) => {
       const part = toPart(origin, units)

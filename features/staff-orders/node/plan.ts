@@ -77,6 +77,8 @@ function checkBase(tables: OrderRows, subject: Subject): Rejection | null {
   const { base, draft } = subject
   if (draft.lines.some(({ variant }) => tables.pricing.isGiftCard(variant)))
     return { problem: 'staff issue gift cards without an order', path: 'lines' }
+  if (base === null && draft.group !== undefined && tables.groups.find(draft.group) === undefined)
+    return { problem: 'there is no such customer group', path: 'group' }
   if (base === null)
     return draft.currency === undefined || tables.currency.findOffered(draft.currency) !== null
       ? null
@@ -175,7 +177,7 @@ function checkLines(
   return null
 }
 
-const refusalMessages: Record<DiscountRefusal['reason'], string> = {
+const refusalMessages: Record<DiscountRefusal['reason'] | 'group-price', string> = {
   unknown: 'there is no such discount code',
   'not-started': 'the code is not valid yet',
   expired: 'the code is no longer valid',
@@ -183,6 +185,7 @@ const refusalMessages: Record<DiscountRefusal['reason'], string> = {
   'below-minimum': 'the subtotal is below the minimum of the code',
   'already-used': 'the customer has used the code already',
   'no-eligible-items': 'the code covers none of these items',
+  'group-price': 'the code saves nothing beside the prices of the customer group; remove the code, or the group',
   'email-required': 'the code needs the email address of the customer',
   automatic: 'a promotion applies only at the checkout; enter lower prices instead',
 }
@@ -225,13 +228,12 @@ function findDiscount(
  * Rejects a newly added code that covers none of the lines. A code that the order already has may stay, even
  * if the edit removes the last item that it covers.
  */
-function checkCoverage(subject: Subject, { items, parts }: PricedDraft): 'no-eligible-items' | null {
+function checkCoverage(subject: Subject, { items, parts }: PricedDraft) {
   const code = items.quote.discountCode
   if (code === null || code.value.type === 'free-shipping') return null
   const isHeld = code.id === getEdited(subject)?.quote?.discountCode?.id
-  return isHeld || parts.length === 0 || parts.some((part) => isCovered(subject, code, part))
-    ? null
-    : 'no-eligible-items'
+  if (isHeld || parts.length === 0 || parts.some((part) => isCovered(subject, code, part))) return null
+  return parts.some(({ promotion }) => promotion) ? 'group-price' : 'no-eligible-items'
 }
 
 type Settlement = Omit<DraftPlan, 'units'>

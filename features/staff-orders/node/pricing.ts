@@ -3,6 +3,7 @@
  * charge for the added units and a credit for the removed units.
  */
 
+import { addPromotions, chooseCandidates, listCandidates } from './group-prices.ts'
 import { sum, sumBy } from 'es-toolkit/math'
 import { fullTitle } from '#node/shop/catalog/product.ts'
 import type { AppliedDiscount } from '#node/shop/discounts/discount.ts'
@@ -23,7 +24,7 @@ import {
   valueKept,
   type Credit,
 } from '#node/shop/quotes/credits.ts'
-import { type Quote, type QuoteResult, getBuyerExemption } from '#node/shop/quotes/quote.ts'
+import { type Quote, type QuoteResult, getBuyerExemption, isMemberPrice } from '#node/shop/quotes/quote.ts'
 import { allocate, parsePercent, scale, wholePercent } from '#node/shop/quotes/rounding.ts'
 import { sumSurcharges } from '#node/shop/quotes/shipping-classes.ts'
 import { getStore } from '#node/shop/quotes/shipping.ts'
@@ -37,7 +38,7 @@ import {
 import { omitUndefined } from '#util/id-schemas.ts'
 import { divideDiscount, findInheritedCode, limitCode } from './discount.ts'
 import type { Subject } from './draft.ts'
-import { dropsTerms, findPromotion, listParts, type Part } from './parts.ts'
+import { dropsTerms, findPromotion, listParts, type Part, type RowPromotions } from './parts.ts'
 import { editSurcharges } from './surcharges.ts'
 
 /** A draft with its prices. */
@@ -116,7 +117,7 @@ function quoteDraft(
   const { draft, base, contact: destination, conversion: currency } = subject
   const { pricing } = tables
   const lines = parts.map((part) => {
-    const { variant, quantity, unitPrice, formerPrice, isGift } = part
+    const { variant, quantity, unitPrice, formerPrice, isGift, promotion } = part
     const listed = pricing.priceVariant(variant, { currency })
     const isPriceFinal = unitPrice !== undefined && formerPrice === undefined
     const isExcluded = findPromotion(base, part) !== undefined
@@ -130,6 +131,7 @@ function quoteDraft(
       isGift,
       isExcluded,
       orderedClass,
+      promotion,
     }
   })
   const placed = base?.quote?.shippingMethod ?? undefined
@@ -296,11 +298,16 @@ function withHomePrices(tables: OrderRows, { draft, base }: Subject, parts: Part
 /**
  * Returns a part's reduction at its new unit price. If a switch between pickup and delivery changes the tax
  * in that price, the share of a percentage or of a multi-buy changes too, so that one of three socks stays
- * free.
+ * free. The share of a group's percentage follows every change of the price, as for another size.
  */
 function scaleReduction({ base }: Subject, part: Part, unitPrice: number): number {
   const { formerPrice, reduction } = part
   const promotion = base?.quote?.promotions?.find(({ code }) => code === findPromotion(base, part))
+  if (promotion && isMemberPrice(promotion) && reduction > 0) {
+    const agreed = base!.lines[part.origin]!.unitPrice
+    if (unitPrice === agreed) return reduction
+    return part.quantity * scale(reduction, unitPrice, agreed * part.quantity, base!.quote!.amountStep)
+  }
   return formerPrice && promotion && promotion.type !== 'amount'
     ? scale(reduction, unitPrice, formerPrice, base?.quote?.amountStep)
     : reduction
@@ -310,9 +317,9 @@ function scaleReduction({ base }: Subject, part: Part, unitPrice: number): numbe
  * Splits a draft into parts, and quotes them at today's rates. `isMoved` is true if an edit or an exchange
  * switches between pickup and delivery.
  */
-function planAndQuote(tables: OrderRows, subject: Subject, code: AppliedDiscount | undefined) {
+function planAndQuote(tables: OrderRows, subject: Subject, code: AppliedDiscount | undefined, promotions: RowPromotions) {
   const { base } = subject
-  const split = (isMoved: boolean) => listParts(tables, subject.draft, base, isMoved)
+  const split = (isMoved: boolean) => listParts(tables, subject.draft, base, isMoved, promotions)
   const plan = (parts: Part[]) => ({
     parts,
     ...quoteDraft(tables, subject, parts, code && limitCode(tables, subject, parts, code)),
@@ -323,6 +330,15 @@ function planAndQuote(tables: OrderRows, subject: Subject, code: AppliedDiscount
   const isMoved =
     base !== null && !keepsShipping(tables, subject, code) && isPickup(first.quote) !== isPickup(base.quote)
   return { ...(isMoved ? plan(withHomePrices(tables, subject, split(true), first.quote)) : first), isMoved }
+}
+
+/** Like `planAndQuote`, with the percentages of the order's group on the new items for which they are best. */
+function planWithGroup(tables: OrderRows, subject: Subject, code: AppliedDiscount | undefined) {
+  const candidates = listCandidates(tables, subject)
+  const tried = planAndQuote(tables, subject, code, candidates)
+  if (tried.parts.every(({ promotion }) => promotion === undefined)) return tried
+  const chosen = chooseCandidates(tables, subject, { parts: tried.parts, lines: tried.quote.lines }, code)
+  return planAndQuote(tables, subject, code, chosen)
 }
 
 /**
@@ -372,11 +388,14 @@ function valueParts(
       !findContinued(subject, part) || (isMoved && staying === 0 && tables.variants.get(variant) !== null)
     const { rate } = isTaxedAnew ? rated.lines[index]! : totals.lines[origin]!
     const amount = quantity * prices[index]!
+    // The quote has the group's saving on a new item, but at today's way of including tax.
+    const { reduction: saving = 0, amount: quoted } = rated.lines[index]!
+    const added = part.promotion && saving > 0 ? scale(saving, amount, quoted, totals.amountStep) : 0
     return {
       ...part,
       amount,
       rate,
-      reduction: Math.min(amount, scaleReduction(subject, part, prices[index]!)),
+      reduction: Math.min(amount, scaleReduction(subject, part, prices[index]!) + added),
     }
   })
 }
@@ -407,7 +426,7 @@ function priceParts(tables: OrderRows, subject: Subject, own: AppliedDiscount | 
     surcharges,
     parts,
     ...offered
-  } = planAndQuote(tables, subject, code)
+  } = planWithGroup(tables, subject, code)
   const totals = getStart(subject, rated)
   const convert = createConverter(rated, totals)
   const prices = rated.lines.map(({ amount, quantity, rate }, index) =>
@@ -424,9 +443,10 @@ function priceParts(tables: OrderRows, subject: Subject, own: AppliedDiscount | 
     return { quantity, amount, discount: shares[index]! + reduction, rate, ...omitUndefined(terms) }
   })
   // An edit keeps all of the order's promotions, and an exchange lists those whose lines it continues.
-  const promotions = subject.base?.quote?.promotions?.filter(
+  const continued = subject.base?.quote?.promotions?.filter(
     ({ code }) => edited !== null || lines.some(({ promotion }) => promotion === code),
   )
+  const promotions = addPromotions(continued ?? [], parts, lines)
   const isShippingKept = keepsShipping(tables, subject, code)
   const shipping = rated.shipping.map(({ rate, amount }) => ({
     rate,
@@ -448,7 +468,7 @@ function priceParts(tables: OrderRows, subject: Subject, own: AppliedDiscount | 
     ...totals,
     discountCode: own === undefined ? null : rated.discountCode,
     ...(own === undefined && rated.discountCode !== null && { inheritedCode: rated.discountCode }),
-    ...(promotions?.length && { promotions }),
+    ...(promotions.length > 0 && { promotions }),
     ...(!isShippingKept && omitUndefined({ waivedShipping: rated.waivedShipping })),
     ...(surcharges.length > 0 && { surcharges }),
     shippingMethod: isShippingKept && !isRepriced ? (edited!.quote?.shippingMethod ?? null) : method,

@@ -15,6 +15,7 @@ import { dashboardFeature } from '#http/shop/dashboard/feature.ts'
 import { discountsFeature } from '#http/shop/discounts/feature.ts'
 import { erasureFeature } from '#http/shop/erasure/feature.ts'
 import { eventsFeature } from '#http/shop/events/feature.ts'
+import { groupsFeature } from '#http/shop/groups/feature.ts'
 import { imagesFeature } from '#http/shop/images/feature.ts'
 import { invoicesFeature } from '#http/shop/invoices/feature.ts'
 import { mailFeature } from '#http/shop/mail/feature.ts'
@@ -54,6 +55,7 @@ export const essentialFeatures = [
   quotesFeature,
   currencyFeature,
   discountsFeature,
+  groupsFeature,
   auditFeature,
   dashboardFeature,
   clusterFeature,

@@ -38,9 +38,11 @@ import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { addressHtml } from '#http/shop/addresses/address.ts'
 import { resultsShownMax, resultsSection, resultsHref } from '#http/shop/dashboard/search.ts'
 import { searchResults } from '#http/shop/dashboard/slots.ts'
+import { groupHref } from '#http/shop/groups/admin/paths.ts'
 import { loadOrder } from '#http/shop/orders/actions.ts'
 import { numberCell, statusBadge } from '#http/shop/orders/admin/components.ts'
 import { customerPaths } from '#http/shop/orders/slots.ts'
+import type { Group } from '#node/shop/groups/group.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import { customersQuery } from './api.ts'
@@ -118,7 +120,7 @@ function contactHtml({ branding }: AppContext, { email, account, addresses, cont
   ${places.length > 0 && section(t('Addresses'), places)}`
 }
 
-function figuresHtml(shop: AppContext, customer: Customer): Html {
+function figuresHtml(shop: AppContext, customer: Customer, group: Group | undefined): Html {
   const { paid, amountDue, refundDue, isComplete } = customer
   const partial = t('The sums cover the latest {count, number} orders.', { count: examinedOrdersMax })
   return html`${factList('facts', [
@@ -126,8 +128,11 @@ function figuresHtml(shop: AppContext, customer: Customer): Html {
     [t('Amount spent'), formatMoney(shop, paid)],
     amountDue > 0 && [t('The customer owes'), formatMoney(shop, amountDue)],
     refundDue > 0 && [t('Refund due'), formatMoney(shop, refundDue)],
+    group !== undefined && [t('Customer group'), textLink(groupHref(group.id), group.name)],
+    group?.creditLimit !== undefined && [t('Credit limit'), formatMoney(shop, group.creditLimit)],
   ])}
-  ${isComplete ? '' : mutedText(partial)}`
+  ${isComplete ? '' : mutedText(partial)}
+  ${group && !customer.account?.isEmailVerified && mutedText(t('The checkout gives the group’s prices only once an account has verified this address.'))}`
 }
 
 /** Returns a page of a customer's orders, and the links to the other pages. */
@@ -166,7 +171,7 @@ async function customerView(visit: AdminVisit): Promise<View> {
   const title = nameCustomer(customer)
   const orders = listTable('list amounts', [], rows, t('No orders yet.'))
   const body = html`${breadcrumb(listPath, t('Customers'))} ${pageHead(title, actions)}
-    ${figuresHtml(shop, customer)}
+    ${figuresHtml(shop, customer, await shop.node.groups.findForAddress(email))}
     <div class="columns customer">
       ${section(t('Orders'), [orders, page.links])}
       <div>${contactHtml(shop, customer)} ${notesCard(visit, 'customers', id, notes)}</div>

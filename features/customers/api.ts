@@ -86,6 +86,10 @@ const customerResponse = responseObject('Customer', {
   lastOrder: z.object({ id: z.string(), at: timeField }).nullable(),
   addresses: z.array(addressSchema).describe('Newest first. A list has only the first'),
   notes: z.array(noteResponse).describe('Newest first. A list has none'),
+  group: z
+    .string()
+    .optional()
+    .describe('The id of the customer group that lists the address. A list has none'),
   subscriber: subscriptionSchema
     .optional()
     .describe('What the mailing list has about the address. A list has none'),
@@ -123,8 +127,10 @@ export const customerRoutes = [
       if (customer.email === '') return serializeCustomer(shop, customer)
       const subscriber = await subscribersOf(shop).find(customer.email)
       const records = await readRecords(shop, customer.email)
+      const group = await shop.node.groups.findForAddress(customer.email)
       return {
         ...serializeCustomer(shop, customer),
+        ...(group && { group: group.id }),
         ...(records.items.length > 0 && { records }),
         ...(subscriber && { subscriber: subscriptionSchema.parse(subscriber) }),
       }

@@ -5,6 +5,7 @@ import { msg } from '#http/core/ui/i18n/admin.ts'
 import { accountsFeature } from '#http/shop/accounts/feature.ts'
 import { addressesFeature } from '#http/shop/addresses/feature.ts'
 import { dashboardFeature } from '#http/shop/dashboard/feature.ts'
+import { groupsFeature } from '#http/shop/groups/feature.ts'
 import { ordersFeature } from '#http/shop/orders/feature.ts'
 import { accountOrdersBlocks } from '#http/shop/orders/slots.ts'
 import { customerPages, customerOfOrder, foundCustomers } from './admin.ts'
@@ -18,7 +19,14 @@ import { firstVerification, verificationMail, verificationRoutes, verificationOf
  * orders placed with that address.
  */
 export const customersFeature = defineFeature({
-  needs: [accountsFeature, addressesFeature, dashboardFeature, ordersFeature, subscribersFeature],
+  needs: [
+    accountsFeature,
+    addressesFeature,
+    dashboardFeature,
+    groupsFeature,
+    ordersFeature,
+    subscribersFeature,
+  ],
   routes: [customerRoutes, customerPages, noteRoutes, verificationRoutes],
   menu: [{ section: 'customers', position: 10, href: '/admin/customers', label: msg('Customers') }],
   assets: [appendTo('admin.css', import.meta.resolve('./admin.css'))],

@@ -9,6 +9,7 @@ import { msg } from '#http/core/ui/i18n/admin.ts'
 import { addressesFeature } from '#http/shop/addresses/feature.ts'
 import { catalogFeature } from '#http/shop/catalog/feature.ts'
 import { dashboardFeature } from '#http/shop/dashboard/feature.ts'
+import { groupsFeature } from '#http/shop/groups/feature.ts'
 import { stockFeature } from '#http/shop/stock/feature.ts'
 import { importPages, importScript, importSubscribersButton } from './admin/pages.ts'
 import { importProblems } from './admin/problems.ts'
@@ -22,6 +23,7 @@ export const importsFeature = defineFeature({
     catalogFeature,
     customersFeature,
     dashboardFeature,
+    groupsFeature,
     languagesFeature,
     redirectsFeature,
     remoteImagesFeature,

@@ -6,6 +6,7 @@ import type { AppContext } from '#http/core/context.ts'
 import { tableChoiceSchema } from '#http/core/csv/choices.ts'
 import { listNotices, listOfferedSheets, openTable } from '#http/core/csv/open.ts'
 import { needsPriorPrice } from '#http/shop/catalog/shown-prices.ts'
+import { omitUndefined } from '#util/id-schemas.ts'
 import type { Chunks } from '#util/streams.ts'
 import { ImportTally } from './batches.ts'
 import type { Importer, ImportTask } from './jobs.ts'
@@ -67,16 +68,21 @@ export async function receiveImport(
       choice.metafields ?? [],
       Object.values(tableChoiceSchema.parse(choice)),
     )
-    const name = [requestKey, ...reading].concat(restores ? 'restore' : [], choice.answers ?? []).join('\0')
+    const name = [requestKey, ...reading]
+      .concat(restores ? 'restore' : [], choice.answers ?? [], choice.tag || [], choice.group || [])
+      .join('\0')
     const fileStamp = hash('sha256', reading.join('\0'), 'base64url').slice(0, 8)
     const keyHash = hash('sha256', name)
 
     const isRetained = dryRun && options.retain === true
-    // Answers add to how the file is read. Any other choice replaces that, and may lead to other questions.
-    const next: ImportTask['next'] = (importer, other) =>
-      other?.answers === undefined
+    // Answers and a tag add to how the file is read. Any other choice replaces that, and may lead to other
+    // questions.
+    const next: ImportTask['next'] = (importer, other) => {
+      const added = omitUndefined({ answers: other?.answers, tag: other?.tag, group: other?.group })
+      return Object.keys(added).length === 0
         ? createTask(importer, other ?? choice, other !== undefined)
-        : createTask(importer, { ...choice, answers: other.answers }, true)
+        : createTask(importer, { ...choice, ...added }, true)
+    }
     return {
       type,
       by,
@@ -130,5 +136,5 @@ async function importFile(run: Run, type: ImportJob['type']): Promise<ImportRepo
 
   const reader = listOpeners[kind](run, csv.header) as ListReader<unknown>
   await importList({ ...run, onProgress: (progress) => run.onProgress({ ...progress, kind }) }, csv, reader)
-  return { kind, ...run.tally.toReport(run.dryRun) }
+  return { kind, ...run.tally.toReport(run.dryRun), ...reader.toReport?.() }
 }

@@ -38,6 +38,20 @@ const languageField = z
   .optional()
   .describe('The main language of a WooCommerce export, such as `de`. By default, the shop’s own')
 
+/** The length limit of a customer's tag, in characters. */
+export const tagLengthMax = 255
+
+/** The fields with which staff turn a tag of customers into a customer group. */
+const tagFields = {
+  tag: z
+    .string()
+    .trim()
+    .max(tagLengthMax)
+    .optional()
+    .describe('For customers: those with this tag join `group`'),
+  group: z.string().max(100).optional().describe('The id of a customer group. It needs `tag`'),
+}
+
 /**
  * The options that staff choose for a CSV file: its kind and column mapping if Souk doesn't recognize the
  * header, the language of a multilingual export, and the consent answers for a subscriber file.
@@ -57,6 +71,7 @@ export const columnChoiceSchema = z.object({
         'By default, all of the namespaces `shopify` and `souk`',
     ),
   ...consentFields,
+  ...tagFields,
   ...tableChoiceSchema.shape,
   answers: answersField,
 })
@@ -157,6 +172,17 @@ export const importResponse = responseObject('ImportAnswer', {
     .describe('Variants that become untaxed, or are new and untaxed. Absent if 0'),
   stockUpdated: z.int().optional().describe('Variants whose stock the file changes. Absent if 0'),
   redirectsCreated: z.int().optional().describe('Redirects from the old URLs of the products. Absent if 0'),
+  members: z
+    .object({
+      group: z.string(),
+      joined: z.int().describe('The customers who join the group, with a new account or not'),
+      moves: z
+        .array(z.object({ line: z.int(), email: z.string(), from: z.string() }))
+        .optional()
+        .describe('For a dry run: the first 10,000 addresses that would leave another group'),
+    })
+    .optional()
+    .describe('Set if the import has a `tag` and a `group`'),
   translations: z
     .array(z.object({ locale: z.string(), count: z.int() }))
     .optional()
@@ -261,6 +287,7 @@ export const importJobResponse = responseObject('Import', {
         .describe('The file’s metafields, and whether they become attributes. Absent if there are none'),
       language: languageField,
       ...consentFields,
+      ...tagFields,
       ...tableChoiceSchema.shape,
       sheets: z.array(z.string()).optional().describe('The sheets of a workbook, if there is a choice'),
     })
@@ -278,12 +305,13 @@ export type ImportJobResponse = z.output<typeof importJobResponse>
 
 /**
  * Returns an import job as a staff member may see it. Staff who may not see costs get only the job's state
- * and counts. Its report and its error quote cells of the file, and any column of a file may hold costs.
+ * and counts. Its report and its error quote cells of the file, and any column of a file may hold costs. The
+ * report about a group names customers, so it needs the permission to read those.
  */
 export function toVisibleJob(job: ImportJob, staff: Staff): ImportJob {
-  return hasPermission(staff, 'costs:read')
-    ? job
-    : { ...job, answer: null, problem: null, columns: undefined }
+  if (!hasPermission(staff, 'costs:read')) return { ...job, answer: null, problem: null, columns: undefined }
+  const isHidden = job.answer?.members !== undefined && !hasPermission(staff, 'customers:read')
+  return isHidden ? { ...job, answer: { ...job.answer!, members: undefined } } : job
 }
 
 /** Converts an import job to the API's response for a staff member, with its messages in English. */

@@ -1,6 +1,5 @@
 /** The admin endpoints that create, edit and exchange orders. */
 
-import { groupIdSchema } from '#node/shop/groups/group.ts'
 import { z } from '@hono/zod-openapi'
 import type { AppContext } from '#http/core/context.ts'
 import { administrator, JsonResult, type AdminRequest } from '#http/core/routes/endpoint.ts'
@@ -46,6 +45,7 @@ import { choiceFields, shippingOptionResponse, totalsFields } from '#http/shop/q
 import { serializeShippingOption, serializeTotals } from '#http/shop/quotes/serializers.ts'
 import { findBySku } from '#http/shop/stock/naming.ts'
 import { orderLinesMax } from '#node/shop/carts/cart.ts'
+import { groupIdSchema } from '#node/shop/groups/group.ts'
 import { toErrorData } from '#node/shop/orders/ledger/state-machine.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { paymentMethodSchema } from '#node/shop/orders/payment-methods.ts'
@@ -104,7 +104,11 @@ const createBody = requestObject('NewStaffOrder', {
   metadata: newMetadataField.describe('Only staff see it'),
   locale: z.string().optional().describe('The customer’s language, such as `fr`. Default: the shop’s own'),
   currency: currencySchema.optional().describe('Of the order and its amounts. Default: the shop’s own'),
-  group: groupIdSchema.optional().describe('The id of the customer group whose percentages apply to the lines without `unitPrice`. Default: none, even for a member'),
+  group: groupIdSchema
+    .optional()
+    .describe(
+      'The id of the customer group whose percentages apply to the lines without `unitPrice`. Default: none, even for a member',
+    ),
   taxExemption: buyerExemptionSchema.optional().describe('Charges no tax. Check the buyer’s VAT ID yourself'),
 })
 const editBody = requestObject('OrderEdit', {

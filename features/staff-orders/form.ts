@@ -1,6 +1,5 @@
 /** The form with which staff create, edit or exchange an order. All its state is in its fields. */
 
-import type { Group } from '#node/shop/groups/group.ts'
 import { randomUUID } from 'node:crypto'
 import { mapValues } from 'es-toolkit/object'
 import { noteLengthMax, pickAddress } from '#crdt/order-details.ts'
@@ -24,6 +23,7 @@ import { toOrderExemption } from '#http/shop/quotes/buyer-exemption.ts'
 import { orderLinesMax } from '#node/shop/carts/cart.ts'
 import type { SellingCurrency } from '#node/shop/currency/conversion.ts'
 import { discountCodeLengthMax, normalizeCode } from '#node/shop/discounts/discount.ts'
+import type { Group } from '#node/shop/groups/group.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { paymentMethodSchema } from '#node/shop/orders/payment-methods.ts'
@@ -104,7 +104,11 @@ export const noGroup = '-'
  * Returns the values of a new order's form with `listedGroup`, the group that lists the typed e-mail address.
  * It applies unless staff choose a `group`.
  */
-export async function withListedGroup({ node }: AppContext, { kind }: Task, typed: FormValues): Promise<FormValues> {
+export async function withListedGroup(
+  { node }: AppContext,
+  { kind }: Task,
+  typed: FormValues,
+): Promise<FormValues> {
   const group = kind === 'create' ? await node.groups.findForAddress(typed['email'] ?? '') : undefined
   return { ...typed, listedGroup: group?.id ?? '' }
 }

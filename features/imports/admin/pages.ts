@@ -36,6 +36,7 @@ import { msg, t, tLink } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { invalidRequest } from '#util/field-errors.ts'
 import { choiceForms, consentFields } from './choices.ts'
+import { membersHtml, tagForm } from './members.ts'
 import { questionsForm, readAnswers } from './questions.ts'
 import { reportHtml, titledTable } from './report.ts'
 
@@ -256,9 +257,9 @@ function jobView(shop: AppContext, job: ImportJob, message: Content = ''): View 
     <h1>${title}</h1>
     ${message} ${endedAt === null && progress}
     ${alert(problem === null || asksForSheet(job) ? null : toSentence(problem.message))}
-    ${job.dryRun && state === 'failed' ? '' : countsHtml(job)} ${nextStepHtml(shop, job)}
-    ${questionsForm(job, href)} ${choiceForms(job, href)}
-    ${endedAt === null || job.dryRun || job.kind ? '' : imageCopyProgress()}
+    ${job.dryRun && state === 'failed' ? '' : countsHtml(job)} ${membersHtml(shop, job)}
+    ${nextStepHtml(shop, job)} ${questionsForm(job, href)} ${tagForm(shop, job, href)}
+    ${choiceForms(job, href)} ${endedAt === null || job.dryRun || job.kind ? '' : imageCopyProgress()}
     ${answer !== null && !asksForLocation(job) && reportHtml(shop, answer, job.dryRun)}
     <p>${textLink('/admin/products', t('Products'))} · ${textLink(path, t('All imports'))}</p>
   </section>`
@@ -318,12 +319,14 @@ export const importPages = [
     const jobs = getImportJobs(shop)
     const form = await readForm(context)
     const metafields = 'metafields' in form ? listChecked(form, 'metafield.').join() : undefined
-    const { kind, language, consent, wording, sheet } = form
+    const { kind, language, consent, wording, sheet, tag, group } = form
     const columns = kind === undefined ? undefined : readColumnSelects(form)
     const chosen = { kind, columns, language, metafields, consent, wording, ...readTableChoice(form) }
     const answers = readAnswers(form)
-    const isConfirmed = (kind ?? sheet ?? answers) === undefined
-    const choice = isConfirmed ? undefined : check(columnChoiceSchema, { ...chosen, answers }, 'form')
+    const isConfirmed = (kind ?? sheet ?? answers ?? group) === undefined
+    const choice = isConfirmed
+      ? undefined
+      : check(columnChoiceSchema, { ...chosen, answers, tag, group }, 'form')
 
     const start = async () => {
       if (isConfirmed && hasOpenQuestion((await jobs.get(preview)).answer))

@@ -28,6 +28,7 @@ import { omitUndefined } from '#util/id-schemas.ts'
 import { addressSchema, type Address } from '#util/postal-address.ts'
 import { truncate } from '#util/unicode.ts'
 import type { ListReader, RowNotes } from './list.ts'
+import { TaggedMembers } from './tagged-members.ts'
 
 /**
  * The column titles by which each field is recognized: Shopify's current title, its older title, and the
@@ -206,15 +207,21 @@ export function isOfCustomers(header: Header): boolean {
  * @throws `invalid-request` without a column of email addresses
  */
 export function openCustomers(
-  { shop, tally, role, by, dryRun }: Run,
+  run: Run,
   header: Header,
-): ListReader<ImportedCustomer> {
+): ListReader<ImportedCustomer & { readonly isTagged?: true }> {
+  const { shop, tally, role, by, dryRun } = run
   if (!hasPermission({ role }, 'customers:write'))
     throw forbidden('only an owner or a manager can import customers')
   if (!header.has(titles.email)) throw unreadable('choose the column of the email address')
   const columns = mapValues(titles, (names) => header.keepFirst(names)) as Record<Field, Column>
   const consents = consentTitles.map((title) => header.find(title))
   const taxExempt = header.find('Tax Exempt')
+  const members = TaggedMembers.open(run, columns.tags !== undefined)
+  const omitTag = <Customer extends { readonly isTagged?: true }>({
+    isTagged: _isTagged,
+    ...customer
+  }: Customer) => customer
   return {
     batchLength: customersPerCommandMax,
     read: (row, notes) => {
@@ -226,20 +233,28 @@ export function openCustomers(
         )
       if (isSet(taxExempt))
         notes.warn('unsupported', 'Souk has no tax-exempt customers. They will be charged tax.')
-      return readCustomer(columns, row, notes)
+      const isTagged = members?.matches(row.textOrEmpty(columns.tags))
+      return { ...readCustomer(columns, row, notes), ...(isTagged && { isTagged }) }
     },
     toKey: ({ email }) => toComparableEmail(email),
     repeatedMessage: 'this email address is also in line {line}',
-    inspect: (customers) => customersOf(shop).previewImport(customers),
+    inspect: async (customers) => {
+      const listings = await members?.inspect(customers)
+      const areNew = await customersOf(shop).previewImport(customers.map(omitTag))
+      return areNew.map((isNew, at) => [isNew, listings?.[at]])
+    },
+    toReport: () => omitUndefined({ members: members?.toReport() }),
     write: async (batch, id) => {
-      const customers = batch.map(([, customer]) => customer)
+      const customers = batch.map(([, customer]) => omitTag(customer))
       const created = dryRun
         ? await customersOf(shop).previewImport(customers)
         : await customersOf(shop).import(customers, id, by)
+      await members?.write(batch)
       const skipped = customers.filter((_, at) => !created[at]).map(({ email }) => email)
       const erased = await shop.node.erasures.findErased(skipped)
       return batch.map(([line, { email }], at) => {
         if (created[at]) return 'created'
+        if (members?.joins(line)) return 'updated'
         const warning = erased.has(email)
           ? erasedWarning
           : 'Customers who have an account already were left as they are.'

@@ -9,6 +9,7 @@ import { crc32 } from 'node:zlib'
 import { retryBatch } from '#features/imports/batches.ts'
 import { checkCount } from '#features/imports/limits.ts'
 import { reportCounts, type Run } from '#features/imports/run.ts'
+import type { ImportReport } from '#features/imports/schemas.ts'
 import { Spool } from '#features/imports/spool.ts'
 import type { Warn } from '#features/imports/warnings.ts'
 import type { CsvFile } from '#http/core/csv/records.ts'
@@ -46,6 +47,8 @@ export type ListReader<Item> = ListWriter<Item> & {
   readonly repeatedMessage: string
   /** Describes what the shop has for each item, if the item's effect depends on that. */
   readonly inspect?: (items: readonly Item[]) => Promise<readonly unknown[]> | readonly unknown[]
+  /** Returns what only this kind of list adds to the report, once all items are written. */
+  readonly toReport?: () => Partial<ImportReport>
 }
 
 /** Yield to the event loop after this many rows. */

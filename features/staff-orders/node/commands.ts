@@ -66,11 +66,20 @@ export function loadSubject(tables: OrderRows, draft: Draft, id?: OrderId): Subj
   const named = draft.edit ?? draft.exchange
   const base = named === undefined ? null : tables.orders.get(named.order)
   if (base !== null)
-    return { draft, base, user: base.user, contact: base.contact, conversion: base.conversion, group: base.group }
+    return {
+      draft,
+      base,
+      user: base.user,
+      contact: base.contact,
+      conversion: base.conversion,
+      group: base.group,
+    }
   const currency = draft.currency === undefined ? undefined : tables.currency.resolve(draft.currency)
   const conversion = isFurther(currency) ? currency : undefined
   const user = createGuestId(tables.clusterTimeMs(), Buffer.from(id?.slice(1) ?? '', 'hex'))
-  return named === undefined ? { draft, base, user, contact: draft.contact, conversion, group: draft.group } : null
+  return named === undefined
+    ? { draft, base, user, contact: draft.contact, conversion, group: draft.group }
+    : null
 }
 
 /**

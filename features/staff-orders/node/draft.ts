@@ -3,7 +3,6 @@
  * currency, and include tax only if the shop's prices do.
  */
 
-import { groupIdSchema } from '#node/shop/groups/group.ts'
 import { z } from 'zod'
 import { orderDetailsSchema } from '#crdt/order-details.ts'
 import { orderLinesMax } from '#node/shop/carts/cart.ts'
@@ -11,6 +10,7 @@ import type { VariantLabel } from '#node/shop/catalog/queries.ts'
 import { commandDayField } from '#node/shop/catalog/release-date.ts'
 import { sellingCurrencySchema } from '#node/shop/currency/conversion.ts'
 import { discountCodeSchema } from '#node/shop/discounts/discount.ts'
+import { groupIdSchema } from '#node/shop/groups/group.ts'
 import { transitionBody } from '#node/shop/orders/changes/order-change.ts'
 import { personalKeysSchema } from '#node/shop/orders/metadata.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'

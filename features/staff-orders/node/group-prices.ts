@@ -16,7 +16,10 @@ import type { Subject } from './draft.ts'
 import type { Part, RowPromotions } from './parts.ts'
 
 /** Returns the highest percentage that covers each row. A row with a typed price gets none. */
-export function listCandidates(tables: OrderRows, { draft, group, conversion: currency }: Subject): RowPromotions {
+export function listCandidates(
+  tables: OrderRows,
+  { draft, group, conversion: currency }: Subject,
+): RowPromotions {
   if (group === undefined) return new Map()
   const lines = draft.lines.flatMap(({ variant, unitPrice }, row) =>
     unitPrice === undefined
@@ -24,7 +27,9 @@ export function listCandidates(tables: OrderRows, { draft, group, conversion: cu
       : [],
   )
   const terms = { group, currency, at: formatInstant(tables.calendarMs()), step: undefined }
-  return new Map(Array.from(findMemberOffers(tables, lines, terms), ([{ row }, offer]) => [row, offer.promotion]))
+  return new Map(
+    Array.from(findMemberOffers(tables, lines, terms), ([{ row }, offer]) => [row, offer.promotion]),
+  )
 }
 
 /**
@@ -44,12 +49,16 @@ export function chooseCandidates(
   const covered = [...parts.keys()].filter((at) => limited && isCovered(subject, limited, plain[at]!))
   const saveByGroup = (at: number): number => (parts[at]!.promotion && lines[at]!.reduction) ?? 0
   const saveByCode = (indexes: readonly number[]): number =>
-    computeSaving(code!.value, indexes.map((at) => ({ quantity: 1, unitPrice: lines[at]!.amount })))
+    computeSaving(
+      code!.value,
+      indexes.map((at) => ({ quantity: 1, unitPrice: lines[at]!.amount })),
+    )
   const { discountCode, inheritedCode } = subject.base?.quote ?? {}
   const isNewAmount = code?.value.type === 'amount' && code.id !== (discountCode ?? inheritedCode)?.id
   const goesFirst =
     isNewAmount &&
-    saveByCode(covered) > sum(covered.map(saveByGroup)) + saveByCode(covered.filter((at) => saveByGroup(at) === 0))
+    saveByCode(covered) >
+      sum(covered.map(saveByGroup)) + saveByCode(covered.filter((at) => saveByGroup(at) === 0))
   const losesToCode = (at: number): boolean =>
     covered.includes(at) && (code?.value.type === 'percent' ? saveByCode([at]) > saveByGroup(at) : goesFirst)
   return new Map(

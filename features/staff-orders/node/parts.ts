@@ -4,8 +4,8 @@
  * size from M to L continues the shirt's line.
  */
 
-import type { Discount } from '#node/shop/discounts/discount.ts'
 import { sum, sumBy } from 'es-toolkit/math'
+import type { Discount } from '#node/shop/discounts/discount.ts'
 import { getQuote, getRemainder } from '#node/shop/orders/ledger/credits.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { findLatest } from '#node/shop/orders/ledger/events.ts'
@@ -321,7 +321,13 @@ export function listParts(
   isTaxedAnew: boolean,
   promotions: RowPromotions,
 ): Part[] {
-  if (order === null) return draft.lines.map((wanted, row) => ({ ...wanted, ...unclaimed, row, promotion: promotions.get(row) }))
+  if (order === null)
+    return draft.lines.map((wanted, row) => ({
+      ...wanted,
+      ...unclaimed,
+      row,
+      promotion: promotions.get(row),
+    }))
   const shipped = countReturnable(order)
   const earlier = [...listRemoved(order), ...listReturned(tables, order)].filter(({ isGift }) => !isGift)
   const continued = new Set<number>()

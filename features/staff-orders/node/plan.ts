@@ -185,7 +185,8 @@ const refusalMessages: Record<DiscountRefusal['reason'] | 'group-price', string>
   'below-minimum': 'the subtotal is below the minimum of the code',
   'already-used': 'the customer has used the code already',
   'no-eligible-items': 'the code covers none of these items',
-  'group-price': 'the code saves nothing beside the prices of the customer group; remove the code, or the group',
+  'group-price':
+    'the code saves nothing beside the prices of the customer group; remove the code, or the group',
   'email-required': 'the code needs the email address of the customer',
   automatic: 'a promotion applies only at the checkout; enter lower prices instead',
 }

@@ -3,7 +3,6 @@
  * charge for the added units and a credit for the removed units.
  */
 
-import { addPromotions, chooseCandidates, listCandidates } from './group-prices.ts'
 import { sum, sumBy } from 'es-toolkit/math'
 import { fullTitle } from '#node/shop/catalog/product.ts'
 import type { AppliedDiscount } from '#node/shop/discounts/discount.ts'
@@ -38,6 +37,7 @@ import {
 import { omitUndefined } from '#util/id-schemas.ts'
 import { divideDiscount, findInheritedCode, limitCode } from './discount.ts'
 import type { Subject } from './draft.ts'
+import { addPromotions, chooseCandidates, listCandidates } from './group-prices.ts'
 import { dropsTerms, findPromotion, listParts, type Part, type RowPromotions } from './parts.ts'
 import { editSurcharges } from './surcharges.ts'
 
@@ -317,7 +317,12 @@ function scaleReduction({ base }: Subject, part: Part, unitPrice: number): numbe
  * Splits a draft into parts, and quotes them at today's rates. `isMoved` is true if an edit or an exchange
  * switches between pickup and delivery.
  */
-function planAndQuote(tables: OrderRows, subject: Subject, code: AppliedDiscount | undefined, promotions: RowPromotions) {
+function planAndQuote(
+  tables: OrderRows,
+  subject: Subject,
+  code: AppliedDiscount | undefined,
+  promotions: RowPromotions,
+) {
   const { base } = subject
   const split = (isMoved: boolean) => listParts(tables, subject.draft, base, isMoved, promotions)
   const plan = (parts: Part[]) => ({

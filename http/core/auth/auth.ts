@@ -358,8 +358,15 @@ export class Authenticator {
    * Returns the Set-Cookie value with the name of the shopper's account. A null `name` deletes the cookie.
    */
   createNameCookie(context: Context, shopper: Shopper | null, name: string | null): string {
-    const options = { ...this.#getSessionOptions(name === null ? null : shopper), httpOnly: false }
-    return this.#deps.cookies.create(context, nameCookie, shortenName(name), options)
+    return this.createScriptCookie(context, name === null ? null : shopper, nameCookie, shortenName(name))
+  }
+
+  /** Like `createShopperCookie`, for a cookie that scripts read. It must grant nothing. */
+  createScriptCookie(context: Context, shopper: Shopper | null, name: string, value: string): string {
+    return this.#deps.cookies.create(context, name, value, {
+      ...this.#getSessionOptions(shopper),
+      httpOnly: false,
+    })
   }
 
   /**

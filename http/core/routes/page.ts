@@ -10,6 +10,7 @@ import { withCookies } from '#http/core/auth/cookies.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { inVisitorCurrency } from '#http/core/currencies.ts'
 import { costs, type Cost } from '#http/core/server/rate-limits/costs.ts'
+import { defineSlot } from '#http/core/slots.ts'
 import { formatEmail } from '#http/core/ui/email.ts'
 import { adminLayout } from '#http/core/ui/layouts/admin-layout.ts'
 import { render, type Profile, type View } from '#http/core/ui/layouts/layout.ts'
@@ -66,6 +67,17 @@ export function publicFile(path: string, options: PublicRouteOptions, respond: P
 
 /** The argument of a storefront page's handler. `shopper` is null without a session. */
 export type Visit = { readonly shop: AppContext; readonly context: Context; readonly shopper: Shopper | null }
+
+/**
+ * A slot for cookies that tell the scripts of cached pages about their visitor. They are updated at a login, and
+ * on each page that is rendered for its visitor. `list` returns the Set-Cookie values of those that have changed.
+ */
+export const visitorCookies = defineSlot<{ readonly list: (visit: Visit) => Promise<readonly string[]> }>()
+
+/** Returns the Set-Cookie values of all `visitorCookies`. */
+export async function listVisitorCookies(visit: Visit): Promise<string[]> {
+  return (await Promise.all(visitorCookies.list(visit.shop).map(({ list }) => list(visit)))).flat()
+}
 
 /** Calls a storefront page's handler after the CSRF check, and applies the layout. */
 export async function serveVisitor(base: AppContext, context: Context, handler: PageHandler<Visit>) {
@@ -129,9 +141,10 @@ export function getPageHref({ app }: AppContext, { req }: Context): string {
  * device. Likewise, it deletes the cart's item count of a session that has ended.
  */
 async function renderForVisitor({ shop, context, shopper }: Visit, view: View): Promise<Response> {
-  const profile = hasAccount(shopper)
-    ? (view.profile ?? (await loadProfile(shop, shopper, nameWaitMs)))
-    : null
+  const [profile, cookies] = await Promise.all([
+    hasAccount(shopper) ? (view.profile ?? loadProfile(shop, shopper, nameWaitMs)) : null,
+    listVisitorCookies({ shop, context, shopper }),
+  ])
   const name = profile === null ? null : nameAccount(shop, profile)
   const hasOldCount = shopper === null && shop.cookies.read(context, itemCountCookieName) !== undefined
   const deleted = hasOldCount && shop.cookies.create(context, itemCountCookieName, '', { maxAge: 0 })
@@ -145,7 +158,7 @@ async function renderForVisitor({ shop, context, shopper }: Visit, view: View): 
   const isKnown = profile === null || profile.email !== undefined
   if (isKnown && !shop.auth.hasNameCookie(context, name))
     response.headers.append('Set-Cookie', shop.auth.createNameCookie(context, shopper, name))
-  return response
+  return withCookies(response, cookies)
 }
 
 /** Returns the result of `work`, or null if it fails with a SoukError or times out. */

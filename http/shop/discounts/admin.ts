@@ -208,7 +208,12 @@ const formPages = editPages({
     return value && { value, revision: value.revision }
   },
   initial: ({ context }) => ({
-    value: { value: { type: 'percent' }, isEnabled: true, isAutomatic: context.req.query('automatic') },
+    value: {
+      value: { type: 'percent' },
+      isEnabled: true,
+      isAutomatic: context.req.query('automatic'),
+      group: context.req.query('group'),
+    },
   }),
   inputs: (input, { shop, stored }) => ({
     key: input.idempotencyKey(),

@@ -47,15 +47,21 @@ function refuseDuplicate(path: string): ApplyOutcome<never> {
   return failed('conflict', message, { errors: [{ path, message }] })
 }
 
-/** Creates or replaces a group. */
+/**
+ * Creates or replaces a group. A change that has no effect succeeds at any revision, so that a repeat is safe. A
+ * repeated creation succeeds only if the group was stored after the revision `newSince`.
+ */
 export const putGroup = command('customer-group.put', {
   level: groupsLevel,
-  body: z.object({ fields: groupFieldsSchema, revision: revisionSchema }),
+  body: z.object({ fields: groupFieldsSchema, revision: revisionSchema, newSince: revisionSchema }),
   result: groupSchema,
-  apply({ groups }: GroupRows, { fields, revision }, { index }) {
+  apply({ groups }: GroupRows, { fields, revision, newSince = Infinity }, { index }) {
     const all = groups.list()
     const before = groups.find(fields.id)
-    if (all.some((other) => other !== before && other.name === fields.name)) return refuseDuplicate('name')
+    const isSame = before?.name === fields.name && before.creditLimit === fields.creditLimit
+    if (isSame && (revision !== 0 || before.revision > newSince)) return succeeded(before)
+    if (all.some((other) => (other !== before || revision === 0) && other.name === fields.name))
+      return refuseDuplicate('name')
     if (revision !== undefined && revision !== (before?.revision ?? 0)) {
       if (before === undefined) return noSuchGroup
       return revision === 0 ? refuseDuplicate('id') : staleRevision(before.revision)

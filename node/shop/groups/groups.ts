@@ -1,4 +1,5 @@
 import { chunk } from 'es-toolkit/array'
+import type { z } from 'zod'
 import type { Core } from '#node/core/core.ts'
 import type { SettingsService } from '#node/shop/settings/settings.ts'
 import { isEmail, toComparableEmail } from '#util/email.ts'
@@ -7,6 +8,7 @@ import { requireValid, toFieldErrors } from '#util/field-errors.ts'
 import type { UserId } from '#util/ids.ts'
 import { addMembers, deleteGroup, putGroup, removeMembers } from './commands.ts'
 import {
+  classifyListing,
   groupFieldsSchema,
   membersPerBatchMax,
   type AddedCounts,
@@ -23,7 +25,12 @@ import { listingsQuery, memberCountQuery, memberIdQuery, membershipQuery, member
 const membershipTimeoutMs = 2_000
 
 /** A listed address. It gets the group's prices only if an account has verified it. */
-export type Member = { readonly email: string; readonly isVerified: boolean }
+type Member = { readonly email: string; readonly isVerified: boolean }
+
+/** What adding addresses would do, with each address that would leave another group. */
+export type MembersPreview = AddedCounts & {
+  readonly moves: { readonly email: string; readonly from: GroupId }[]
+}
 
 /**
  * Reads and changes the groups and their members. Every node has the groups, but only voters have the
@@ -89,6 +96,18 @@ export class GroupService {
     return listings
   }
 
+  /** Returns what `addMembers` would do, and changes nothing. */
+  async previewMembers(group: GroupId, all: readonly string[]): Promise<MembersPreview> {
+    const emails = [...new Set(all)]
+    const preview: MembersPreview = { added: 0, moved: 0, unchanged: 0, erased: 0, moves: [] }
+    for (const [index, listing] of (await this.describe(emails)).entries()) {
+      const outcome = classifyListing(listing, group)
+      preview[outcome] += 1
+      if (outcome === 'moved') preview.moves.push({ email: emails[index]!, from: listing.group! })
+    }
+    return preview
+  }
+
   async countMembers(group: GroupId): Promise<number> {
     return await this.#context.log.query(memberCountQuery, { group })
   }
@@ -100,14 +119,16 @@ export class GroupService {
   }
 
   /**
-   * Creates or replaces a group. `revision` is a precondition, and 0 requires a new group.
+   * Creates or replaces a group. `revision` is a precondition.
    * @throws `invalid-request` with `errors` by field, `conflict`, `not-found`, `precondition-failed`
    */
   async put(fields: GroupFields, revision?: number): Promise<Group> {
-    requireValid(toFieldErrors(groupFieldsSchema.safeParse(fields).error))
-    const group = await this.#context.log.submit(putGroup, { fields, revision })
-    await this.#settings.waitForRevision(group.revision)
-    return group
+    return await this.#submit({ fields, revision })
+  }
+
+  /** Like `put`, for a new group. It accepts an equal group that was stored after the revision `newSince`. */
+  async create(fields: GroupFields, newSince: number): Promise<Group> {
+    return await this.#submit({ fields, revision: 0, newSince })
   }
 
   /**
@@ -140,6 +161,13 @@ export class GroupService {
       count += await this.#context.log.submit(removeMembers, { group, emailKeys }, { waitLocal: true })
     })
     return count
+  }
+
+  async #submit(body: z.infer<typeof putGroup.body>): Promise<Group> {
+    requireValid(toFieldErrors(groupFieldsSchema.safeParse(body.fields).error))
+    const group = await this.#context.log.submit(putGroup, body)
+    await this.#settings.waitForRevision(group.revision)
+    return group
   }
 
   async #inBatches(all: readonly string[], submit: (emailKeys: string[]) => Promise<void>): Promise<void> {

@@ -6,7 +6,7 @@ import type { CatalogService } from '#node/shop/catalog/catalog.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { findFormerPrice } from '#node/shop/catalog/variant.ts'
 import { priceVariant } from '#node/shop/currency/prices.ts'
-import type { DiscountFields } from '#node/shop/discounts/discount.ts'
+import { getDiscountStatus, type DiscountFields } from '#node/shop/discounts/discount.ts'
 import { createScope } from '#node/shop/discounts/scope.ts'
 import type { GroupId } from '#node/shop/groups/group.ts'
 import type { VariantId } from '#util/ids.ts'
@@ -53,6 +53,16 @@ export class MemberPriceService {
       step: shop.pricing.amountStep(currency),
     })
     return new Map(Array.from(offers, ([line, { saving }]) => [line.variant, line.unitPrice - saving]))
+  }
+
+  /** Returns a text that changes whenever a result of `list` for a group may change, also by the clock. */
+  version(group: GroupId): string {
+    const { clusterTime, shop } = this.#context
+    const at = formatInstant(clusterTime.calendarMs())
+    const active = shop.discounts
+      .listOffered(group)
+      .filter((one) => one.group === group && getDiscountStatus(one, at) === 'active')
+    return `${this.#catalog.version()} ${shop.records.newestIndex()} ${active.map(({ id }) => id).join()}`
   }
 
   /**

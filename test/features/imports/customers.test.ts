@@ -177,3 +177,21 @@ test('a list of customers with plain titles keeps its addresses', async () => {
     addresses: [{ address: '1 Wharf Road', postalCode: '02110', region: 'MA' }],
   })
 })
+
+test('a tag becomes a customer group only if staff ask for that, and only the preview names who changes their group', async () => {
+  const { app, load, confirm } = await startImportingShop()
+  const { groups } = app.node
+  for (const id of ['club', 'trade']) await groups.put({ id, name: id })
+  await groups.addMembers('club', [ada.email])
+  await load(file)
+  expect((await groups.findForAddress(ada.email))?.id).toBe('club')
+  expect((await load(file, '?tag=wholesale')).detail).toContain('name both a tag and a customer group')
+  const preview = await load(file, '?dryRun=true&retain=true&tag=Wholesale&group=trade')
+  expect(preview).toMatchObject({
+    updated: 1,
+    members: { joined: 1, moves: [{ email: 'Ada.Quill@Example.org', from: 'club' }] },
+  })
+  expect(await groups.countMembers('trade')).toBe(0)
+  expect((await confirm(preview.preview!)).members).toEqual({ group: 'trade', joined: 1 })
+  expect((await groups.listMembers('trade', '', 9)).items).toMatchObject([{ email: ada.email }])
+})

@@ -27,6 +27,8 @@ export type FormPage = Partial<Pick<View, 'title' | 'scripts' | 'styles'>> & {
   readonly deleteWarning?: string
   /** Shown between the status message and the form. */
   readonly intro?: Content
+  /** Shown below the form, so it may have forms of its own. */
+  readonly end?: Content
   /** Replaces "Save" and "Cancel". */
   readonly buttons?: Content
   /** Replaces the URL that the form is sent to. */
@@ -129,7 +131,7 @@ export function formPageView(shop: AppContext, frame: Frame, page: FormPage): Vi
     (listHref
       ? [breadcrumb(listHref, page.listLabel ?? t('Back')), heading]
       : settingsHead(shop, action, title))
-  const body = html`${head} ${message} ${page.intro} ${form}`
+  const body = html`${head} ${message} ${page.intro} ${form} ${page.end}`
   return { ...(page.isWide ? { title, body } : settingsView(title, body)), scripts, styles }
 }
 

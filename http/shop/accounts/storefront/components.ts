@@ -8,6 +8,7 @@ import {
   createPageBuilder,
   serveVisitor,
   hasAccount,
+  listVisitorCookies,
   nameAccount,
   seeOther,
   toProfile,
@@ -92,6 +93,7 @@ export async function loggedInResponse(
     session,
     name,
     ...count,
+    ...(await listVisitorCookies({ shop, context, shopper })),
     ...forgotten,
     ...rememberBrowser({ shop, context }, user),
   )

@@ -104,6 +104,10 @@ function reviewForm({ shop, staff }: AdminVisit, review: Review, page: OrderPage
       'If you track <a>stock</a>, receive the deliveries and moves since the backup again. Then count it, in each store too.',
       '/admin/stock',
     ),
+    shop.node.groups.list().length > 0 &&
+      t(
+        'Members that you removed from a customer group since the backup are back, and get its prices again.',
+      ),
     findTender(shop) &&
       tLink(
         '<a>Gift cards</a> have got back what they spent since the backup, so new orders that older cards pay are held too. Take off what your copies of the lost orders name, and let your tills repeat their debits.',

@@ -35,6 +35,7 @@ export const guides: Readonly<Record<string, readonly string[]>> = {
   'merchant/import.md': ['/admin/import', '/admin/imports', '/admin/export'],
   'merchant/move-in.md': ['/admin/images'],
   'merchant/customers.md': ['/admin/customers'],
+  'merchant/customer-groups.md': ['/admin/customer-groups'],
   'merchant/mailing-list.md': ['/admin/subscribers'],
   'merchant/invoices.md': ['/admin/invoices', '/admin/orders/*/invoice', '/admin/checkout/invoice-numbers'],
   'merchant/reports.md': ['/admin/reports'],

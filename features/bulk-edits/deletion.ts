@@ -1,6 +1,7 @@
 /** Deletes many products. */
 
 import { hash } from 'node:crypto'
+import { setImmediate } from 'node:timers/promises'
 import { importBatchProductsMax, retryBatch, rewrittenSizeBytesMax } from '#features/imports/batches.ts'
 import { batches } from '#util/batches.ts'
 import { parseCommandId } from '#util/ids.ts'
@@ -30,6 +31,7 @@ export async function deleteProducts(run: BulkRun): Promise<number> {
     for (const [at, { outcome, reason = 'rejected' }] of outcomes.entries())
       if (outcome === 'deleted') deleted += 1
       else tally.reject({ line: batch[at]!.line, reason })
+    await setImmediate()
   }
   return deleted
 }

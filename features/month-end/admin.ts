@@ -20,6 +20,7 @@ import {
   strongText,
   submitButton,
 } from '#http/core/ui/components.ts'
+import { toQueryString } from '#http/core/ui/format.ts'
 import type { Content, FormValues } from '#http/core/ui/forms/fields.ts'
 import { formatMoney } from '#http/core/ui/forms/numbers.ts'
 import { getAdminLanguage, linkTo, t, tHtml, tLink } from '#http/core/ui/i18n/admin.ts'
@@ -31,14 +32,16 @@ import type { Balances } from '#node/shop/orders/balances/balances.ts'
 import { Temporal } from '#util/temporal.ts'
 import { archivedDocumentsMax, downloadArchive } from './archive.ts'
 import { exportSums } from './export.ts'
-import { archiveQuery, monthEndQuery, sumsExportQuery } from './schemas.ts'
-import { countDocuments, getToday, loadMonthEnd, type MonthEnd } from './summary.ts'
+import { sumPayments } from './payments.ts'
+import { archiveQuery, monthEndQuery, periodQuery, sumsExportQuery } from './schemas.ts'
+import { countDocuments, getToday, loadMonthEnd, resolveQuery, type MonthEnd } from './summary.ts'
 import {
   currenciesTable,
   euSalesTable,
   formatMonth,
   monthsTable,
   owedTable,
+  paymentsTable,
   salesTable,
   taxesTable,
   giftCardsTable,
@@ -182,6 +185,35 @@ function giftCardsHtml(shop: AppContext, summary: MonthEnd): Html | '' {
   return tableCard(summary, t('Gift cards'), 'gift-cards', [giftCardsTable(shop, summary.giftCards), note])
 }
 
+function describePayments(): string {
+  return t(
+    'The file has a row for each payment, refund and chargeback. Each counts on the day on which it was recorded.',
+  )
+}
+
+/** Renders the links to the payments. Their sums read every order of the period, so they have their own page. */
+function paymentsHtml(summary: MonthEnd): Html {
+  const href = `${path}/payments${toQueryString(toPeriodQuery(summary))}`
+  const text = html`<p>${describePayments()} ${textLink(href, t('Show their sums'))}</p>`
+  return tableCard(summary, t('Payments'), 'payments', text)
+}
+
+async function paymentsView({ shop, context }: AdminVisit): Promise<View> {
+  const query = checkQuery(nonEmptyQuery(context), periodQuery)
+  const { period, ...instants } = resolveQuery(shop, query)
+  const sums = await sumPayments(shop, instants)
+  const chosen: FormValues = query.year === undefined ? { month: period } : { year: period }
+  const name = query.year ?? formatMonth(period)
+  const back = textLink(`${path}${toQueryString(chosen)}`, query.year ? t('Year-end') : t('Month-end'))
+  const card = html`<section class="box month-card">
+    ${exportHead(t('Sums by payment method'), { ...chosen, table: 'payments' })} ${paymentsTable(shop, sums)}
+    ${mutedText(smallText(describePayments()))}
+  </section>`
+  const body = html`${pageHead(withRemark(t('Payments'), name), back)}
+  ${sums.length === 0 ? emptyState(t('No money was recorded in {month}.', { month: name })) : card}`
+  return { title: t('Payments'), body }
+}
+
 function downloadHtml(summary: MonthEnd): Html | '' {
   const { month } = summary
   const count = countDocuments(summary)
@@ -260,14 +292,15 @@ async function monthEndView({ shop, context }: AdminVisit): Promise<View> {
       <summary>${t('The twelve months as a table')}</summary>
       ${monthsTable(shop, summary)}
     </details>
-    ${sumsHtml(shop, summary)} ${giftCardsHtml(shop, summary)} ${year === undefined && downloadHtml(summary)}
-    ${balancesHtml(shop, summary)}`
+    ${sumsHtml(shop, summary)} ${giftCardsHtml(shop, summary)} ${paymentsHtml(summary)}
+    ${year === undefined && downloadHtml(summary)} ${balancesHtml(shop, summary)}`
   return { title, body }
 }
 
 /** The month-end page, the export of its tables, and the archive of its documents. */
 export const monthEndPages = [
   adminPage('finances:read').get(path, monthEndView),
+  adminPage('finances:read').get(`${path}/payments`, paymentsView),
   adminPage('finances:read').get(`${path}/export`, (visit) =>
     exportSums(visit, checkQuery(nonEmptyQuery(visit.context), sumsExportQuery)),
   ),

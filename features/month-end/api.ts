@@ -5,15 +5,19 @@ import { administrator, textResponse } from '#http/core/routes/endpoint.ts'
 import { encode, serializeMoney } from '#http/core/routes/money.ts'
 import { downloadArchive } from './archive.ts'
 import { exportSums } from './export.ts'
+import { sumPayments } from './payments.ts'
 import {
   archiveQuery,
   monthEndQuery,
   monthEndResponse,
   owedResponse,
+  paymentsResponse,
+  paymentSumsResponse,
+  periodQuery,
   sumsExportQuery,
   sumsResponse,
 } from './schemas.ts'
-import { getCurrency, loadMonthEnd, type MonthEnd } from './summary.ts'
+import { getCurrency, loadMonthEnd, resolveQuery, type MonthEnd } from './summary.ts'
 
 /**
  * Converts a summary to its API response, in which `awaitingTrustedDate` is called `held`, and
@@ -59,11 +63,24 @@ export const monthEndRoutes = [
     problems: ['no-primary', 'overloaded'],
     handler: async ({ shop, query }) => toResponse(shop, await loadMonthEnd(shop, query)),
   }),
+  administrator('finances:read').get('/api/admin/month-end/payments', {
+    summary: 'Get the sums of a month’s or a year’s payments, refunds and chargebacks',
+    query: periodQuery,
+    response: paymentsResponse,
+    problems: ['conflict', 'no-primary', 'overloaded'],
+    handler: async ({ shop, query }) => ({
+      rows: (await sumPayments(shop, resolveQuery(shop, query))).map(({ method, provider, ...row }) => ({
+        method,
+        provider,
+        ...encode(paymentSumsResponse, row, getCurrency(shop, row.currency)),
+      })),
+    }),
+  }),
   administrator('finances:read').get('/api/admin/month-end/export', {
-    summary: 'Export the sums of a month or a year, or the open balances of a day, as CSV',
+    summary: 'Export the sums or the payments of a month or a year, or the open balances of a day, as CSV',
     query: sumsExportQuery,
     response: textResponse('text/csv'),
-    problems: ['no-primary', 'overloaded'],
+    problems: ['conflict', 'no-primary', 'overloaded'],
     handler: (request) => exportSums(request, request.query),
   }),
   administrator('finances:read').get('/api/admin/month-end/documents', {

@@ -17,8 +17,9 @@ import { hasErrorCode, SoukError, conflict } from '#util/errors.ts'
 import { invalidRequest } from '#util/field-errors.ts'
 import { withValues } from '#util/message.ts'
 import { formatSums } from './export.ts'
+import { createPageReader, formatPayments } from './payments.ts'
 import type { archiveQuery } from './schemas.ts'
-import { countDocuments, getCurrentMonth } from './summary.ts'
+import { countDocuments, getCurrentMonth, resolveQuery } from './summary.ts'
 
 /**
  * The maximum number of documents in one ZIP archive. The archive's file index stays in memory until the
@@ -123,6 +124,12 @@ async function* listEntries(
         (table !== 'currencies' || summary.currencies)
       )
         yield { name: `${table}-${date}.csv`, input }
+  if (isMonth && shop.node.balances.canListMovements()) {
+    const name = `payments-${date}.csv`
+    const read = createPageReader(shop, resolveQuery(shop, { month: date }))
+    const parts = await formatPayments(shop, (after) => retry(() => read(after)), decimalMark)
+    yield { name, input: shop.responses.formatParts(name, parts) }
+  }
   const list = `documents-${date}.csv`
   yield {
     name: list,

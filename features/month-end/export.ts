@@ -9,6 +9,7 @@ import { hasForeignOrders } from '#http/shop/orders/export.ts'
 import type { CurrencySums, EuSalesRow, MonthSummary } from '#node/shop/invoices/month.ts'
 import type { BalancePage } from '#node/shop/orders/balances/balances.ts'
 import { loadCardDebts, type CardDebt, debtNames } from './gift-cards.ts'
+import { createPageReader, formatPayments } from './payments.ts'
 import type { sumsExportQuery } from './schemas.ts'
 import { getCurrency, resolveQuery } from './summary.ts'
 
@@ -123,7 +124,11 @@ export async function exportSums(
   { shop, context }: AppRequest,
   { table, decimalMark, ...query }: z.output<typeof sumsExportQuery>,
 ): Promise<Response> {
-  const { period, asOf, before } = resolveQuery(shop, query)
+  const { period, asOf, before, ...instants } = resolveQuery(shop, query)
+  if (table === 'payments') {
+    const parts = await formatPayments(shop, createPageReader(shop, instants), decimalMark)
+    return shop.responses.file(context, `payments-${period}`, 'csv', parts)
+  }
   if (table === 'balances')
     return shop.responses.file(
       context,

@@ -4,6 +4,7 @@ import { moneyResponse } from '#http/core/routes/money.ts'
 import { responseObject } from '#http/core/routes/response-schemas.ts'
 import { reportQuery } from '#http/shop/orders/schemas.ts'
 import { monthPattern, monthSummarySchema, yearPattern } from '#node/shop/invoices/month.ts'
+import { paymentMethodSchema } from '#node/shop/orders/payment-methods.ts'
 import { euSaleSchema, reasonSchema } from '#node/shop/quotes/exemption.ts'
 import { debtLabels } from './gift-cards.ts'
 
@@ -32,14 +33,19 @@ export const monthEndQuery = monthQuery.extend({
 })
 /** The choice of a month or a year, and of the day of the balances. */
 export type MonthEndQuery = z.output<typeof monthEndQuery>
+/** The query that chooses a month or a year. */
+export const periodQuery = monthEndQuery.omit({ asOf: true })
 const { decimalMark } = reportQuery.shape
 /** The query of the export of a month's or a year's tables. */
 export const sumsExportQuery = monthEndQuery.extend({
   decimalMark,
   table: z
-    .enum(['sales', 'taxes', 'eu-sales', 'currencies', 'gift-cards', 'balances'])
+    .enum(['sales', 'taxes', 'eu-sales', 'currencies', 'gift-cards', 'balances', 'payments'])
     .default('sales')
-    .describe('`sales` has the `rows` of the month-end, and `balances` each order with an open balance'),
+    .describe(
+      '`sales` has the `rows` of the month-end, `balances` each order with an open balance, ' +
+        'and `payments` each payment, refund and chargeback',
+    ),
 })
 /** The query of the archive of a month's documents. */
 export const archiveQuery = monthQuery.extend({
@@ -80,6 +86,28 @@ export const owedResponse = z.object({
 })
 /** The schema of the sums of one currency's documents. */
 export const sumsResponse = z.object({ net: moneyResponse, tax: moneyResponse, gross: moneyResponse })
+
+/** The schema of the amounts that have moved by one means. */
+export const paymentSumsResponse = z.object({
+  payments: moneyResponse.describe('Less those that were voided in the period'),
+  refunds: moneyResponse.describe('Negative, less those that were voided or came back in the period'),
+  chargebacks: moneyResponse.describe('Negative, less those that were voided or reversed in the period'),
+  net: moneyResponse.describe('`payments` + `refunds` + `chargebacks`'),
+})
+/** The response schema of the money that has moved in a month or a year. */
+export const paymentsResponse = responseObject('MonthEndPayments', {
+  rows: z
+    .array(
+      paymentSumsResponse.extend({
+        method: z
+          .enum([...paymentMethodSchema.options, 'gift-card'])
+          .optional()
+          .describe('Absent for orders without one'),
+        provider: z.string().optional().describe('The gateway that has reported the money'),
+      }),
+    )
+    .describe('By currency, method and provider. Money counts on the day on which it was recorded'),
+})
 
 /** The response schema of a month's sums and the open balances. */
 export const monthEndResponse = responseObject('MonthEnd', {

@@ -8,10 +8,12 @@ import { formatDecimal, formatMoney } from '#http/core/ui/forms/numbers.ts'
 import { getAdminLanguage, t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { countryName } from '#http/shop/addresses/countries.ts'
+import { methodLabels } from '#http/shop/orders/admin/payment.ts'
 import { formatReason } from '#http/shop/quotes/admin/tax-form.ts'
 import type { MonthAmounts, MonthSummary } from '#node/shop/invoices/month.ts'
 import type { Balances } from '#node/shop/orders/balances/balances.ts'
 import { debtLabels, type CardDebt, debtNames } from './gift-cards.ts'
+import type { PaymentSums } from './payments.ts'
 import { getCurrency } from './summary.ts'
 
 type Rate = Pick<MonthSummary['rows'][number], 'rate' | 'exemption'>
@@ -186,4 +188,16 @@ export function giftCardsTable({ i18n }: AppContext, debts: readonly CardDebt[])
   ])
   const heads = [t('Movements'), ...debts.map((debt) => debt.currency)]
   return sumsTable(t('Gift cards'), heads, rows.slice(0, -1), rows.at(-1))
+}
+
+/** Renders what has moved by each means, in each currency. */
+export function paymentsTable({ i18n }: AppContext, sums: readonly PaymentSums[]): Html {
+  const body = sums.map(({ currency, method, provider, payments, refunds, chargebacks, net }) => {
+    const name =
+      method === 'gift-card' ? t('Gift card') : method ? t(methodLabels[method]) : t('No payment method')
+    const amounts = [payments, refunds, chargebacks, net].map((amount) => i18n.money(amount, currency))
+    return [withRemark(provider ?? name, currency), ...amounts]
+  })
+  const heads = [t('Payment method'), t('Payments'), t('Refunds'), t('Chargebacks'), t('Total')]
+  return sumsTable(t('Payments'), heads, body)
 }

@@ -404,7 +404,11 @@ export const setPaymentMethod = command('order.set-payment-method', {
     const { confirmBy: _confirmBy, ...confirmed } = before
     tables.unpaid.delete(id)
     tables.deadlines.delete(id)
-    const entry = { ...createEntry('method-changed', body, position.atMs), paymentMethod }
+    const entry = {
+      ...createEntry('method-changed', body, position.atMs),
+      paymentMethod,
+      previousMethod: before.paymentMethod,
+    }
     const changed = restartDeadline(tables, withEntry({ ...confirmed, paymentMethod }, entry), position.atMs)
     const outcome = update(
       tables,

@@ -394,6 +394,10 @@ export const orderResponse = responseObject('Order', {
       giftCards: cardSharesResponse.describe(
         'For `paid`, `refunded` and `refund-failed`: the parts of `amount` that are gift cards, and not money',
       ),
+      receivedOn: z.iso
+        .date()
+        .optional()
+        .describe('For `paid`: the day on which it arrived, if staff entered one'),
       isChargeback: z.literal(true).optional().describe('A bank took the money back, or has reversed that'),
       credit: creditResponse.optional(),
       voids: z.int().optional().describe('The index of the entry whose credit or write-off no longer counts'),

@@ -66,7 +66,11 @@ export const chooseMethod = command('payment.choose-method', {
     if (problem !== null) return reject({ problem }, before)
     const { payBy: _payBy, ...rest } = before
     const deadline = moveDeadline(tables, before, paymentMethod, position.atMs)
-    const entry = { ...createEntry('method-changed', before, position.atMs), paymentMethod }
+    const entry = {
+      ...createEntry('method-changed', before, position.atMs),
+      paymentMethod,
+      previousMethod: before.paymentMethod,
+    }
     const changed = withEntry({ ...rest, ...deadline, paymentMethod }, entry)
     return update(tables, before, reissueInvoice(tables, changed, position), position)
   },

@@ -128,7 +128,7 @@ test('a month’s ZIP archive has each PDF and the CSV exports, but no invoice t
   await buyLamps(app)
   const files = await unzip(response)
   expect(Object.keys(files)).toEqual([
-    ...['sales', 'taxes', 'documents'].map((name) => `${name}-${month}.csv`),
+    ...['sales', 'taxes', 'payments', 'documents'].map((name) => `${name}-${month}.csv`),
     ...['INV-000001', 'INV-000002', 'CN-000001'].map((number) => `${number}.pdf`),
   ])
   expect(strFromU8(files[`documents-${month}.csv`]!).trim()).toBe(csv.text.trim())
@@ -181,7 +181,7 @@ test('the download of an archive continues through a failover of the primary', a
   const { app } = await setUp()
   stubPdfs()
   vi.spyOn(app.node.invoices, 'list').mockRejectedValueOnce(new SoukError('no-primary', 'election'))
-  expect(Object.keys(await unzip(await openArchive(app)))).toHaveLength(6)
+  expect(Object.keys(await unzip(await openArchive(app)))).toHaveLength(7)
 })
 
 test('an archive’s PDFs are rendered only as fast as the client reads them, and at most two downloads run at once', async () => {
@@ -193,7 +193,7 @@ test('an archive’s PDFs are rendered only as fast as the client reads them, an
   expect((await openArchive(app)).status).toBe(503)
   expect(render.mock.calls.length).toBeLessThanOrEqual(4)
   await readers[0]!.cancel()
-  expect(Object.keys(await unzip(await openArchive(app)))).toHaveLength(9)
+  expect(Object.keys(await unzip(await openArchive(app)))).toHaveLength(10)
 })
 
 test('an archive can have more than the 65,535 entries of the classic ZIP format', async () => {

@@ -8,6 +8,7 @@ import { keyField } from '#http/core/routes/request-schemas.ts'
 import { hasErrors, type Errors, type FormValues } from '#http/core/ui/forms/fields.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import { loadOrder } from '#http/shop/orders/actions.ts'
+import { isReceivedOn } from '#http/shop/orders/payment/received-on.ts'
 import { isGatewayRefund, toRefundReference } from '#http/shop/orders/payment/refunds.ts'
 import { requireChange } from '#http/shop/orders/permissions.ts'
 import { parseRevision } from '#http/shop/orders/serializers.ts'
@@ -75,6 +76,16 @@ function readTransfer({ shop, order, typed }: Submission, ownReference?: string)
       ...(reference === undefined && { reference: t('Enter a reference.') }),
     },
   }
+}
+
+function readPayment(submission: Submission): Reading {
+  const reading = readTransfer(submission)
+  const receivedOn = submission.typed['receivedOn']?.trim()
+  if (!receivedOn) return reading
+  if (isReceivedOn(submission.shop, receivedOn))
+    return 'errors' in reading ? reading : { fields: { ...reading.fields, receivedOn } }
+  const message = t('Enter a day since 2000, and not after today.')
+  return { errors: { ...('errors' in reading && reading.errors), receivedOn: message } }
 }
 
 const refundForm: OrderForm = {
@@ -149,7 +160,7 @@ function readReturn({ shop, order, typed }: Submission): Reading {
  * makes.
  */
 const forms = {
-  paid: { read: readTransfer },
+  paid: { read: readPayment },
   'charged-back': { read: readTransfer },
   refunded: refundForm,
   'payment-voided': buttonForm(z.object({ reference: referenceField })),

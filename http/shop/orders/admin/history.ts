@@ -5,6 +5,7 @@ import { smallText } from '#http/core/ui/components.ts'
 import { createMoneyFormat, formatSignedMoney } from '#http/core/ui/format.ts'
 import { section } from '#http/core/ui/forms/fields.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
+import { toStartOfDay } from '#http/core/ui/i18n/days.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { listCardRows } from '#http/shop/orders/payment/gift-cards.ts'
 import { describeBefore } from '#http/shop/orders/storefront/components.ts'
@@ -166,6 +167,9 @@ export function historyHtml(shop: AppContext, order: OrderRecord): Html {
     const cards = listCardRows(getAdminFormats(shop), order, 'giftCards' in event ? event.giftCards : []).map(
       ({ label, value }) => admin.labeled(label, value),
     )
+    const day =
+      'receivedOn' in event &&
+      t('Received on {day}', { day: admin.day(toStartOfDay(event.receivedOn!, admin.timeZone)) })
     const [, sign] = labels[kind]
     const amount = sign && sign * getAmount(event)!
     const money = amount !== undefined && formatSignedMoney(shop.i18n, amount, order.currency)
@@ -173,7 +177,7 @@ export function historyHtml(shop: AppContext, order: OrderRecord): Html {
       <span>
         ${describeEvent(order, event)} ${smallText(relativeTime(shop, at))}
         ${showsReference && html`<small>· ${reference}</small>`}
-        ${[goods || [], cards].flat().map((text) => html`<br />${smallText(text)}`)}
+        ${[goods || [], day || [], cards].flat().map((text) => html`<br />${smallText(text)}`)}
       </span>
       ${money && html`<span class="number">${money}</span>`}
     </li>`

@@ -16,14 +16,15 @@ import {
   totalLine,
   warningNotice,
 } from '#http/core/ui/components.ts'
-import { createMoneyFormat } from '#http/core/ui/format.ts'
+import { createMoneyFormat, formatSignedMoney } from '#http/core/ui/format.ts'
 import { disclosure, field, type Field, flagBox, type FormState, pair } from '#http/core/ui/forms/fields.ts'
 import { readTypedAmount } from '#http/core/ui/forms/numbers.ts'
 import { msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { getReceivedOnMax, receivedOnMin } from '#http/shop/orders/payment/received-on.ts'
 import { getRefundable, mustAwaitDispute, type Refundable } from '#http/shop/orders/payment/refunds.ts'
 import { canChange } from '#http/shop/orders/permissions.ts'
-import { sumCredits } from '#node/shop/orders/ledger/credits.ts'
+import { getEditedTotal, sumCredits } from '#node/shop/orders/ledger/credits.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import {
   getCredit,
@@ -118,6 +119,20 @@ export function readMoney(
   return readTypedAmount(typed, format, { isPositive: min === 1, max: orderTotalMax })
 }
 
+function receivedOnField(shop: AppContext, state: FormState): Html {
+  return field(
+    { ...state, optional: t('(optional)') },
+    {
+      name: 'receivedOn',
+      label: t('Received on'),
+      type: 'date',
+      isOptional: true,
+      hint: t('For the list of payments. The month-end counts the payment today.'),
+      attributes: html`min="${receivedOnMin}" max="${getReceivedOnMax(shop)}"`,
+    },
+  )
+}
+
 function moneyForm(
   shop: AppContext,
   order: OrderRecord,
@@ -144,6 +159,7 @@ function moneyForm(
     to,
     isPaidAtGateway(order) ? hidden({ manual: 'true' }) : '',
     pair(fields),
+    to === 'paid' ? receivedOnField(shop, state) : '',
     button,
   )
 }
@@ -174,8 +190,12 @@ function ledgerHtml({ i18n }: AppContext, order: OrderRecord): Html[] {
   const { balance } = getExpectedLedger(order)
   const money = createMoneyFormat(i18n, order)
   const cancelled = credited - sumCredits(order)
+  const { total } = getCurrent(order)
+  const original = getEditedTotal(order)
   const rows = factList('totals', [
-    [t('Total'), money(getCurrent(order).total)],
+    original !== total && [t('Original total'), money(original)],
+    original !== total && [t('Credited'), formatSignedMoney(i18n, total - original, order.currency)],
+    [t('Total'), money(total)],
     cancelled !== 0 && [t('Canceled'), `−${money(cancelled)}`],
     [t('Paid'), money(paid)],
     offset !== 0 && [

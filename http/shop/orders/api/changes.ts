@@ -11,6 +11,7 @@ import { readIfMatch } from '#http/core/routes/versions.ts'
 import { invalidAddress, readContactFields } from '#http/shop/addresses/api-input.ts'
 import { loadPathOrder } from '#http/shop/orders/actions.ts'
 import { previewCardRefund } from '#http/shop/orders/payment/gift-cards.ts'
+import { isReceivedOn } from '#http/shop/orders/payment/received-on.ts'
 import { returnStoreField } from '#http/shop/orders/return-store.ts'
 import {
   cardSharesResponse,
@@ -109,6 +110,10 @@ const paymentBody = requestObject('NewPayment', {
     'The id of the payment at the provider or bank. It makes retries idempotent',
   ),
   amount: amountField.describe('What arrived, even if it is less or more than is due'),
+  receivedOn: z.iso
+    .date()
+    .optional()
+    .describe('The day on which it arrived, at most today. The month-end still goes by the day of recording'),
 })
 const refundFields = {
   reference: referenceBody.describe(
@@ -249,7 +254,12 @@ export const orderChangeRoutes = [
     ...amountSpec,
     summary: 'Record a payment of any amount',
     body: paymentBody,
-    handler: (request) => commit(request, toChange('paid', request.body)),
+    handler: (request) => {
+      const { receivedOn } = request.body
+      if (receivedOn !== undefined && !isReceivedOn(request.shop, receivedOn))
+        throw invalidField('receivedOn', 'must be a day since 2000, and not after today')
+      return commit(request, toChange('paid', request.body))
+    },
   }),
   bookkeeper.post('/api/admin/orders/{id}/payments/void', {
     ...orderChangeSpec,

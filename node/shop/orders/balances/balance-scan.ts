@@ -9,6 +9,7 @@ import { mayHaveFact } from '#node/shop/orders/facts/fact-sql.ts'
 import { listEvents } from '#node/shop/orders/ledger/events.ts'
 import { getLedger } from '#node/shop/orders/ledger/ledger.ts'
 import { getOrderAtRevision } from '#node/shop/orders/ledger/state-machine.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderStatus } from '#node/shop/orders/parts.ts'
 import { parseOrder, valueOf } from '#node/shop/orders/stored-order.ts'
 import type { LogIndex } from '#util/ids.ts'
@@ -21,7 +22,8 @@ import type { BalanceKind } from './balances.ts'
 const rowsPerStep = 50_000
 const candidatesPerStep = 500
 
-const stepEndSql = `SELECT max(log_index) FROM
+/** Selects the log index at which a step ends that begins after a log index. */
+export const stepEndSql = `SELECT max(log_index) FROM
   (SELECT log_index FROM order_balances WHERE log_index > ? ORDER BY log_index LIMIT ${rowsPerStep})`
 const candidatesSql = `SELECT log_index AS "index", status, iif(changed_at < ?, balance, NULL) AS balance,
     iif(${mayHaveFact('order_balances', 'converted')},
@@ -44,11 +46,17 @@ export type OpenBalance = {
   readonly conversion: SellingCurrency | undefined
 }
 
+/**
+ * Returns an order's revision just before an instant: after the last entry that is dated before it. If the clock
+ * was set back, some entries before that one may be dated later. They count too.
+ */
+export function findRevisionBefore(order: OrderRecord, before: string): number {
+  return listEvents(order).findLastIndex(({ at }) => at < before) + 1
+}
+
 function replayUntil(reader: Reader, index: LogIndex, before: string) {
   const order = parseOrder(reader.oneValue('SELECT json FROM orders WHERE log_index = ?', index)!)
-  // Replay the order's history up to and including the last entry that is dated before the cutoff. If the
-  // clock was set back, some entries before that one may be dated after the cutoff. They are replayed too.
-  return getLedger(getOrderAtRevision(order, listEvents(order).findLastIndex(({ at }) => at < before) + 1))
+  return getLedger(getOrderAtRevision(order, findRevisionBefore(order, before)))
 }
 
 function classify(status: OrderStatus, balance: number): BalanceKind {

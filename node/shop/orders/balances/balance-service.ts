@@ -12,6 +12,13 @@ import {
   type BalancePeriod,
   type Balances,
 } from './balances.ts'
+import { movementReport } from './movement-report.ts'
+import {
+  movementPageQuerySchema,
+  movementPageSchema,
+  type MovementPage,
+  type MovementPageQuery,
+} from './movements.ts'
 
 const balancesQuery = query('order-balances', { level: 1, request: periodSchema, response: balancesSchema })
 const pageQuery = query('order-balance-page', {
@@ -20,10 +27,17 @@ const pageQuery = query('order-balance-page', {
   response: balancePageSchema,
 })
 
-/** Reads the open balances from the voters. */
+const movementsQuery = query('order-movements', {
+  level: 5,
+  request: movementPageQuerySchema,
+  response: movementPageSchema,
+})
+
+/** Reads the open balances, and the money that has moved, from the voters. */
 export function createBalanceService({ log, reports }: OrderContext) {
   log.handleQuery(balancesQuery, (period) => reports.run(balanceReport, period))
   log.handleQuery(pageQuery, (request) => reports.run(balancePageReport, request))
+  log.handleQuery(movementsQuery, (request) => reports.run(movementReport, request))
 
   return {
     /**
@@ -38,5 +52,15 @@ export function createBalanceService({ log, reports }: OrderContext) {
      */
     list: (request: BalancePageQuery): Promise<BalancePage> =>
       log.query(pageQuery, request, { isReport: true }),
+
+    /** Returns whether the cluster has the feature level of `listMovements`. */
+    canListMovements: (): boolean => log.supports(movementsQuery),
+
+    /**
+     * Returns a page of the payments, refunds and chargebacks of a period.
+     * @throws `no-primary`, `overloaded`, and `conflict` until an upgrade is finalized
+     */
+    listMovements: (request: MovementPageQuery): Promise<MovementPage> =>
+      log.query(movementsQuery, request, { isReport: true }),
   }
 }

@@ -151,10 +151,16 @@ function checkRequested({ orders }: OrderRows, order: OrderRecord, { to }: Trans
   return checkRequestedStay(order, shipment, orders.returns?.countRequested(order) ?? [])
 }
 
-/** Rejects an undo whose effects the old shape of entries can't express, while the shop has to write that shape. */
+/** Rejects a change that the old shape of entries can't express, while the shop has to write that shape. */
 function checkStorable(tables: OrderRows, order: OrderRecord, change: TransitionBody, plan: Plan) {
   const isUndo = change.to === 'reopened' || plan.voids !== undefined
-  if (!isUndo || tables.supports({ level: 5 })) return null
+  if (tables.supports({ level: 5 })) return null
+  if (plan.receivedOn !== undefined)
+    return {
+      problem: 'the day can be entered once the upgrade is finalized',
+      path: 'receivedOn',
+    } satisfies Rejection
+  if (!isUndo) return null
   return fitsOldShape(withEntry(order, toEntry(change, plan)), order)
     ? null
     : ({ problem: 'this can be undone once the upgrade is finalized' } satisfies Rejection)

@@ -65,6 +65,8 @@ export const transitionBody = z.object({
    * - For `credited`, it is an amount to take off in addition to `lines` and `shipping`.
    */
   amount: z.int().min(1).optional(),
+  /** For `paid`: the day on which the money arrived. */
+  receivedOn: z.iso.date().optional(),
   /**
    * For `refunded` and `credited`: the units to credit, and an `amount` off the units that the customer
    * keeps. `line` is an index into the order's lines. Like `shippingAmount` and `fee`, the amount includes

@@ -78,9 +78,14 @@ export const entrySchema = z.discriminatedUnion('kind', [
   // Staff edit an order, and a change of a related order reprices it. `previous` has the items until then. An edit
   // adds to the lines, and its `credit` has what goes. With `replacesLines`, it begins anew, without any credits.
   define(['edited', 'repriced'], { previous: itemsSchema, credit: crediting.credit, replacesLines: flag }),
-  define(['method-changed'], { paymentMethod: paymentMethodSchema }),
+  // `previousMethod` is absent if the order had none, and below feature level 5.
+  define(['method-changed'], {
+    paymentMethod: paymentMethodSchema,
+    previousMethod: paymentMethodSchema.optional(),
+  }),
 
-  define(['paid'], { amount, giftCards }),
+  // `receivedOn` is the day (`YYYY-MM-DD`) on which the money arrived, if staff have entered it. No sum goes by it.
+  define(['paid'], { amount, giftCards, receivedOn: text().optional() }),
   // A delayed payment, such as a direct debit, has failed before it was booked.
   define(['payment-failed'], {}),
   define(['charged-back', 'written-off'], { amount }),

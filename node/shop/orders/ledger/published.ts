@@ -15,6 +15,7 @@ export type PublishedName = OldEntry['status']
 export type PublishedEntry = Omit<OldEntry, 'wasPending' | 'request'> & {
   settles?: Claim[]
   store?: string
+  receivedOn?: string
   returnRequest?: Claim & { action: string }
 }
 
@@ -106,6 +107,7 @@ export function publishHistory(order: LedgerOrder): PublishedEntry[] {
       reverses: _reverses,
       replacesLines: _replacesLines,
       isUncollected: _isUncollected,
+      previousMethod: _previousMethod,
       ...rest
     }: EntryFields = entry
     const result = { ...publishKind(entry), ...rest } as PublishedEntry

@@ -69,6 +69,7 @@ export function isRetryOf(
   // Units that were to be awaited are restocked instead if they never left the counter.
   if (change.restock !== entry.restock && !(change.awaitsReturn && entry.restock)) return false
   if (!hasSameStock(change, entry)) return false
+  if (change.receivedOn !== undefined && change.receivedOn !== entry.receivedOn) return false
   if (change.to === 'refunded' && !hasSameRoute(change, entry)) return false
   if (!hasSameTracking(change, order, index, isErased)) return false
   if (change.to === 'voided') return change.entry === entry.voids

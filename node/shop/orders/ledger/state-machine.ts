@@ -393,7 +393,7 @@ function planPayment(change: OrderChange, order: OrderRecord): Plan | Rejection 
   const amount = change.amount ?? (balance > 0 ? balance : getEditedTotal(order))
   const max = Math.max(0, paidMax - paid)
   return amount <= max
-    ? { amount }
+    ? { amount, ...omitUndefined({ receivedOn: change.receivedOn }) }
     : {
         problem: withValues('the payments of an order are at most {max} minor units', { max: paidMax }),
         path: 'amount',

@@ -5,7 +5,7 @@
 
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { PaymentMethod } from '#node/shop/orders/payment-methods.ts'
-import { listEventsOf, type EventOf } from './events.ts'
+import { listEventsOf, type EventOf, type HistoryEvent } from './events.ts'
 import { isSale, isUnpaid, listSteps } from './ledger.ts'
 import { listTransfers } from './references.ts'
 
@@ -16,14 +16,22 @@ export type Tender = { readonly method: PaymentMethod | 'gift-card'; readonly pr
 function toTender(
   order: OrderRecord,
   chosen: PaymentMethod | undefined,
-  { giftCards, by, name, index }: EventOf<'paid'>,
+  event: EventOf<'paid'>,
 ): Tender | null {
-  if (giftCards !== undefined) return { method: 'gift-card' }
+  return event.giftCards === undefined ? findMoneyTender(order, event, chosen) : { method: 'gift-card' }
+}
+
+/** Returns the means by which an event has moved money other than that of gift cards, or null if it is unknown. */
+export function findMoneyTender(
+  order: OrderRecord,
+  { by, name, index }: HistoryEvent,
+  chosen = order.paymentMethod,
+): Tender | null {
   if (by === 'system') return { method: 'online', provider: name }
-  // Staff record a payment by the method that the order has at the time. A change of the method stores only
-  // the new one, so the method before the first change is unknown.
+  // Staff record money by the method that the order has at the time.
   const changes = listEventsOf(order, 'method-changed')
-  const method = changes.length === 0 ? chosen : changes.findLast((one) => one.index < index)?.paymentMethod
+  const first = changes.length === 0 ? chosen : changes[0]!.previousMethod
+  const method = changes.findLast((one) => one.index < index)?.paymentMethod ?? first
   return method === undefined ? null : { method }
 }
 

@@ -130,6 +130,7 @@ function parseTerms(value: unknown): OrderTerms {
     availabilityIndex: parseCount(raw['availabilityIndex'], 'availability index'),
     ...(raw['offer'] !== undefined && { offer: parseText(raw['offer'], 'offer', offerLengthMax) }),
     ...(raw['isFromHold'] === true && { isFromHold: true }),
+    ...(raw['isOnInvoice'] === true && { isOnInvoice: true }),
     ...(raw['gifts'] !== undefined && { gifts: parseList(raw['gifts'], 'gifts', parseVariantId) }),
     ...(raw['giftCards'] !== undefined && {
       giftCards: parseList(raw['giftCards'], 'gift cards', parseCardPayment),

@@ -33,6 +33,8 @@ export type OrderTerms = {
   readonly discountCode?: string | undefined
   /** The name of the payment method. It is a plain string here, and `orderIntentSchema` validates it. */
   readonly paymentMethod?: string | undefined
+  /** Set if the shopper pays on invoice. `paymentMethod` is then `bank-transfer`. */
+  readonly isOnInvoice?: true | undefined
   /**
    * Identifies the client's network, so that the number of unpaid orders per network can be limited. If it is
    * absent, those limits do not apply.

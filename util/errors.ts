@@ -22,6 +22,7 @@ export const errorCodes = [
   'not-shippable',
   'discount-invalid',
   'gift-card-changed',
+  'credit-limit',
   'not-for-sale',
   'cart-changed',
   'already-sold',

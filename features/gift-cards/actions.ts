@@ -10,7 +10,7 @@ import { createLimitSchema } from '#http/core/routes/request-schemas.ts'
 import { msg } from '#http/core/ui/i18n/admin.ts'
 import { giftCardSetting } from '#node/shop/catalog/gift-cards.ts'
 import type { TransitionBody } from '#node/shop/orders/changes/order-change.ts'
-import { getAmountToPay } from '#node/shop/orders/ledger/due.ts'
+import { getAmountPayable } from '#node/shop/orders/ledger/due.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { SoukError, conflict, requireFound } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
@@ -134,7 +134,7 @@ export async function payWithCard(
   const { node } = shop
   const { card, hash } = await requireCard(shop, code)
   const { order } = await node.orders.get(body.order)
-  const due = getAmountToPay(order)
+  const due = getAmountPayable(order)
   const isOnline = node.payments.getMethod(order) === 'online' && node.supports({ level: 5 })
   const restMin = isOnline ? findRestMin(shop, order.currency, due, due - card.balance) : undefined
   const command = key === undefined ? undefined : computeCommandId('card', [key, body.order, hash])

@@ -2,10 +2,16 @@ import type { AppContext } from '#http/core/context.ts'
 import { requireLanguage, getLocaleToStore } from '#http/core/languages.ts'
 import { checkFields, requireFields } from '#http/shop/carts/fields.ts'
 import { loadOrder } from '#http/shop/orders/actions.ts'
+import {
+  fromMethodChoice,
+  requireTransfer,
+  toMethodChoice,
+  type MethodChoice,
+} from '#http/shop/orders/payment/on-invoice.ts'
 import type { SellingCurrency } from '#node/shop/currency/conversion.ts'
 import { getAmountDue } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
-import type { PaymentMethod } from '#node/shop/orders/payment-methods.ts'
+import type { PaymentMethod, Purchase } from '#node/shop/orders/payment-methods.ts'
 import { needsDelivery } from '#node/shop/orders/shipments/fulfillment.ts'
 import { conflict } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
@@ -24,6 +30,8 @@ export async function withPaymentMethod<Given extends Draft>(
 ): Promise<Given> {
   const base = draft.edit ?? draft.exchange
   const { currency, contact } = base === undefined ? draft : (await node.orders.get(base.order)).order
+  requireTransfer(draft)
+  if (draft.isOnInvoice) return { ...draft, paymentMethod: 'bank-transfer' }
   // Staff may choose a country that the checkout does not serve, but no currency that its carrier can't collect.
   const isCollected = (method: PaymentMethod): boolean =>
     method !== 'on-delivery' || node.payments.canCollect(currency, contact?.country)
@@ -46,11 +54,26 @@ export function requireDraftFields(shop: AppContext, { lines, metadata }: Draft)
     requireFields(checkFields(shop, 'line', line.metadata), `lines.${index}.`)
 }
 
-/** Returns the payment methods that the shop offers for an order's amount due and its delivery country. */
-export function listOfferedMethods({ node }: AppContext, order: OrderRecord): PaymentMethod[] {
+/** Returns the ways to pay that staff can choose for a purchase. They can put anybody's goods on invoice. */
+export function listMethodChoices(
+  { node }: AppContext,
+  purchase: Purchase & { currency: string },
+): MethodChoice[] {
+  const methods = node.payments.listMethods(purchase)
+  // Without another method, staff would have no choice but to let the order ship unpaid.
+  const isOffered = methods.length > 0 && node.debts.findTermDays(purchase.currency) !== null
+  return isOffered ? [...methods, 'on-invoice'] : methods
+}
+
+/** Returns the ways to pay that staff can choose for an order's amount due and its delivery country. */
+export function listOfferedMethods(shop: AppContext, order: OrderRecord): MethodChoice[] {
   const country = needsDelivery(order) ? order.contact?.country : undefined
-  return node.payments.listMethods(
-    omitUndefined({ total: getAmountDue(order) || undefined, country, currency: order.currency }),
+  const purchase = {
+    ...omitUndefined({ total: getAmountDue(order) || undefined, country }),
+    currency: order.currency,
+  }
+  return listMethodChoices(shop, purchase).filter(
+    (one) => one !== 'on-invoice' || order.requiresShipping !== false,
   )
 }
 
@@ -61,13 +84,15 @@ export function listOfferedMethods({ node }: AppContext, order: OrderRecord): Pa
 export async function changePaymentMethod(
   shop: AppContext,
   base: NonNullable<Draft['edit']>,
-  method: PaymentMethod,
+  method: MethodChoice,
   by: string,
 ): Promise<void> {
   const order = await loadOrder(shop, base.order)
-  if (method !== order.paymentMethod && !listOfferedMethods(shop, order).includes(method))
+  const isKept = method === toMethodChoice(order, order.paymentMethod)
+  // The command says why an order can't be on invoice.
+  if (!isKept && method !== 'on-invoice' && !listOfferedMethods(shop, order).includes(method))
     throw conflict('the shop does not offer this payment method for the order')
-  await staffOrdersOf(shop).setPaymentMethod(base, method, by)
+  await staffOrdersOf(shop).setPaymentMethod(base, fromMethodChoice(method), by)
 }
 
 /**

@@ -22,6 +22,7 @@ import { skuField, variantField } from '#http/shop/catalog/schemas.ts'
 import { loadOrder } from '#http/shop/orders/actions.ts'
 import { findOrderCurrency } from '#http/shop/orders/api/changes.ts'
 import { readContact } from '#http/shop/orders/order-contact.ts'
+import { requireTransfer, toMethodChoice } from '#http/shop/orders/payment/on-invoice.ts'
 import { returnStoreField } from '#http/shop/orders/return-store.ts'
 import {
   currentTotalsResponse,
@@ -98,9 +99,17 @@ const continuingLines = z
   .array(z.strictObject({ ...lineFields, line: lineIndex.optional() }))
   .max(orderLinesMax)
 
+const isOnInvoiceField = z
+  .boolean()
+  .optional()
+  .describe(
+    'The order ships at once, and is paid by bank transfer after its invoice. No credit limit applies',
+  )
+
 const createBody = requestObject('NewStaffOrder', {
   ...draftFields,
   ...orderBody.pick({ contact: true, note: true, paymentMethod: true }).shape,
+  isOnInvoice: isOnInvoiceField,
   metadata: newMetadataField.describe('Only staff see it'),
   locale: z.string().optional().describe('The customer’s language, such as `fr`. Default: the shop’s own'),
   currency: currencySchema.optional().describe('Of the order and its amounts. Default: the shop’s own'),
@@ -140,6 +149,9 @@ const exchangeBody = requestObject('NewExchange', {
   ...draftFields,
   lines: continuingLines.describe('The new items. Each continues the returned `line`, as in an edit'),
   paymentMethod: orderBody.shape.paymentMethod,
+  isOnInvoice: isOnInvoiceField.describe(
+    'By default as the original order, unless `paymentMethod` names another',
+  ),
 })
 
 const previewResponse = responseObject('OrderPreview', {
@@ -230,6 +242,22 @@ async function create(
   return await respond(shop, id, 201)
 }
 
+/**
+ * Returns `isOnInvoice` for a request about an existing order. A program that does not know the field must not take
+ * an order or its exchange off the invoice, and so out of its customer's debt.
+ */
+async function keepsInvoice(
+  shop: AppContext,
+  id: OrderId,
+  body: { paymentMethod?: string | undefined; isOnInvoice?: boolean | undefined },
+): Promise<true | undefined> {
+  requireTransfer(body)
+  if (body.isOnInvoice !== undefined) return body.isOnInvoice || undefined
+  return (body.paymentMethod ?? 'bank-transfer') === 'bank-transfer'
+    ? (await loadOrder(shop, id)).isOnInvoice
+    : undefined
+}
+
 /** The endpoints that create, edit and exchange orders. */
 export const staffOrderRoutes = [
   administrator('orders:write').post('/api/admin/orders', {
@@ -253,6 +281,7 @@ export const staffOrderRoutes = [
           lines: toLines(shop, body.lines),
           contact: read?.address,
           exemption,
+          isOnInvoice: body.isOnInvoice || undefined,
           locale: readLocale(shop, body.locale),
         },
         query.dryRun,
@@ -287,22 +316,31 @@ export const staffOrderRoutes = [
     headers: orderChangeSpec.headers.extend(changeHeaders.shape),
     body: exchangeBody,
     ...createResponses,
-    handler: (request) => {
+    handler: async (request) => {
       const { returns, restock, store, settles, lines, ...body } = request.body
       const exchange = { ...readBase(request), lines: returns, restock, store, settles }
-      return create(request, { ...body, lines: toLines(request.shop, lines), exchange }, request.query.dryRun)
+      const isOnInvoice = await keepsInvoice(request.shop, exchange.order, body)
+      const draft = { ...body, isOnInvoice, lines: toLines(request.shop, lines), exchange }
+      return await create(request, draft, request.query.dryRun)
     },
   }),
   administrator('orders:write').put('/api/admin/orders/{id}/payment-method', {
     summary: 'Change how an unpaid order will be paid, and e-mail that to the customer',
     headers: orderChangeSpec.headers,
     problems: orderChangeSpec.problems,
-    body: requestObject('PaymentMethodChange', { paymentMethod: z.enum(paymentMethodSchema.options) }),
+    body: requestObject('PaymentMethodChange', {
+      paymentMethod: z.enum(paymentMethodSchema.options),
+      isOnInvoice: isOnInvoiceField.describe(
+        'With `bank-transfer`. By default, an order on invoice stays so',
+      ),
+    }),
     response: orderResponse,
     handler: async (request) => {
       const base = readBase(request)
-      await changePaymentMethod(request.shop, base, request.body.paymentMethod, request.staff.name)
-      return await respond(request.shop, base.order, 200)
+      const { shop, body, staff } = request
+      const isOnInvoice = await keepsInvoice(shop, base.order, body)
+      await changePaymentMethod(shop, base, toMethodChoice({ isOnInvoice }, body.paymentMethod), staff.name)
+      return await respond(shop, base.order, 200)
     },
   }),
   administrator('orders:write').post('/api/admin/orders/{id}/payment-requests', {

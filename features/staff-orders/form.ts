@@ -17,6 +17,7 @@ import { listDeclaredKeys, listLineFields } from '#http/shop/carts/fields.ts'
 import { readRevision } from '#http/shop/orders/admin/components.ts'
 import { createFieldInputs } from '#http/shop/orders/admin/fields.ts'
 import { readRestock, readStock } from '#http/shop/orders/admin/returns.ts'
+import { fromMethodChoice, methodChoiceSchema } from '#http/shop/orders/payment/on-invoice.ts'
 import { formatRevision } from '#http/shop/orders/serializers.ts'
 import { formatReason } from '#http/shop/quotes/admin/tax-form.ts'
 import { toOrderExemption } from '#http/shop/quotes/buyer-exemption.ts'
@@ -26,14 +27,13 @@ import { discountCodeLengthMax, normalizeCode } from '#node/shop/discounts/disco
 import type { Group } from '#node/shop/groups/group.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
-import { paymentMethodSchema } from '#node/shop/orders/payment-methods.ts'
 import { euSaleSchema, exemptionProofLengthMax } from '#node/shop/quotes/exemption.ts'
 import { shippingMethodLengthMax } from '#node/shop/quotes/shipping.ts'
 import type { Currency } from '#util/currencies.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import { parseVariantId, type VariantId } from '#util/ids.ts'
 import { mergeMetadata, metadataPatchSchema, type Metadata } from '#util/metadata.ts'
-import { readCurrency, readLocale } from './actions.ts'
+import { readCurrency, readLocale, listMethodChoices } from './actions.ts'
 import { lineQuantityMax, type Draft } from './node/draft.ts'
 import { countExchangeable } from './node/problems.ts'
 
@@ -162,7 +162,11 @@ export function createValues(shop: AppContext, { kind, order }: Task, customer: 
   const base = { key, revision: formatRevision(shop, order) }
   if (kind === 'exchange') {
     const [only, other] = countExchangeable(order).flatMap((units, line) => (units > 0 ? line : []))
-    return { ...base, ...(other === undefined && { [`returned-${only ?? 0}`]: '1' }) }
+    return {
+      ...base,
+      ...(order.isOnInvoice && { paymentMethod: 'on-invoice' }),
+      ...(other === undefined && { [`returned-${only ?? 0}`]: '1' }),
+    }
   }
   const kept = getCurrent(order).lines.map(({ variant, quantity, line }) => ({
     [`variant-${line}`]: variant,
@@ -287,8 +291,10 @@ export function readDraftForm(shop: AppContext, { kind, order }: Task, typed: Fo
   }
   // Staff may have switched to a currency that lacks the chosen method. Don't take another method for them,
   // because an order that is paid on delivery ships unpaid.
-  const methods: string[] = shop.node.payments.listMethods({ currency: currency.code })
-  const { paymentMethod } = typed
+  const methods: string[] = listMethodChoices(shop, { currency: currency.code })
+  // A shop without a method shows no choice. The exchange of an order on invoice then stays on invoice.
+  const isInherited = kind === 'exchange' && order?.isOnInvoice && methods.length === 0
+  const { paymentMethod = isInherited ? 'on-invoice' : undefined } = typed
   if (paymentMethod !== undefined && methods.length > 0 && !methods.includes(paymentMethod))
     errors['paymentMethod'] = t('Choose how this order is paid in {currency}.', { currency: currency.code })
   const rows = listRows(typed)
@@ -304,7 +310,7 @@ export function readDraftForm(shop: AppContext, { kind, order }: Task, typed: Fo
     shippingMethod: read(inputs.shippingMethod, 'shippingMethod'),
     shippingPrice: read(inputs.shippingPrice, 'shippingPrice'),
     discountCode: normalizeCode(code ?? '').slice(0, discountCodeLengthMax) || null,
-    paymentMethod: paymentMethodSchema.safeParse(typed['paymentMethod']).data,
+    ...fromMethodChoice(methodChoiceSchema.safeParse(paymentMethod).data),
   }
   if (order === null) {
     const { contact, ...others } = readCustomer(shop, typed, read(inputs.email, 'email'))

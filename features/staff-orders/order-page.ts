@@ -19,6 +19,7 @@ import { linkTo, msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { orderHref } from '#http/shop/orders/admin/components.ts'
 import { getOrderLinks, isLinkable } from '#http/shop/orders/order-links.ts'
+import { fromMethodChoice, toMethodChoice } from '#http/shop/orders/payment/on-invoice.ts'
 import { listWaysToPay } from '#http/shop/orders/payment/provider.ts'
 import { formatRevision } from '#http/shop/orders/serializers.ts'
 import type { AdminOrder } from '#http/shop/orders/slots.ts'
@@ -63,7 +64,8 @@ function requestMenu({ shop }: AdminVisit, order: OrderRecord): Html | '' {
 /** Renders the form that changes how an unpaid order will be paid, if there is another way. */
 function methodMenu({ shop }: AdminVisit, order: OrderRecord): Html | '' {
   const choices = listOfferedMethods(shop, order)
-    .filter((method) => method !== order.paymentMethod && findMethodProblem(order, method) === null)
+    .filter((method) => method !== toMethodChoice(order, order.paymentMethod))
+    .filter((method) => findMethodProblem(order, fromMethodChoice(method).paymentMethod) === null)
     .map((method): Choice => [method, shop.branding.admin.t(`pay.method.${method}`)])
   if (choices.length === 0) return ''
   const hint = t('The customer is told how to pay. If the parcel has a label, check the amount to collect.')

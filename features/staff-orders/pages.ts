@@ -19,12 +19,12 @@ import type { View } from '#http/core/ui/layouts/layout.ts'
 import { loadPathOrder } from '#http/shop/orders/actions.ts'
 import { orderHref, readRevision, staleMessage } from '#http/shop/orders/admin/components.ts'
 import { orderButtonPage } from '#http/shop/orders/admin/page.ts'
+import { methodChoiceSchema } from '#http/shop/orders/payment/on-invoice.ts'
 import { pathOrder } from '#http/shop/orders/schemas.ts'
 import { prefills } from '#http/shop/orders/slots.ts'
 import { listStock } from '#http/shop/stock/actions.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { getRevision } from '#node/shop/orders/ledger/history.ts'
-import { paymentMethodSchema } from '#node/shop/orders/payment-methods.ts'
 import { getStore } from '#node/shop/quotes/shipping.ts'
 import type { StockItem } from '#node/shop/stock/stock.ts'
 import type { StoreId } from '#node/shop/stock/stores.ts'
@@ -256,7 +256,7 @@ export const staffOrderPages = [
   ]),
   orderButtonPage('orders:write', 'payment-method', async ({ shop, context, staff }, order) => {
     const typed = await readForm(context)
-    const method = check(paymentMethodSchema, typed['paymentMethod'], 'form')
+    const method = check(methodChoiceSchema, typed['paymentMethod'], 'form')
     await changePaymentMethod(
       shop,
       { order, revision: readRevision(shop, typed['revision']) },

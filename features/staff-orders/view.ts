@@ -50,6 +50,7 @@ import type { StoreId } from '#node/shop/stock/stores.ts'
 import type { VariantId } from '#util/ids.ts'
 import { metadataValueLengthMax } from '#util/metadata.ts'
 import { createDraftInputs, formatPriceField, listTextFields, noGroup, readGroup, type Task } from './form.ts'
+import { listMethodChoices } from './actions.ts'
 import type { Preview } from './node/draft.ts'
 import { countExchangeable } from './node/problems.ts'
 
@@ -327,7 +328,7 @@ function unroutedHtml({ preview: { unrouted, lines } }: DraftPage): Html | '' {
 
 /** Renders the choice of a payment method, even if there is only one, so that staff see how the order is paid. */
 function paymentHtml({ shop, form, message, currency: { code: currency } }: DraftPage): Html {
-  const methods = shop.node.payments.listMethods({ currency })
+  const methods = listMethodChoices(shop, { currency })
   if (methods.length === 0)
     return finePrint(t('No payment method takes {currency}, so tell the customer how to pay.', { currency }))
   const offered = methods.map((method): Choice => [method, shop.branding.admin.t(`pay.method.${method}`)])

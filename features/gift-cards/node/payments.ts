@@ -12,7 +12,7 @@ import { checkRevision, reject } from '#node/shop/orders/changes/outcome.ts'
 import { update } from '#node/shop/orders/changes/related-orders.ts'
 import { resultByReference } from '#node/shop/orders/commands.ts'
 import type { GiftCardHooks } from '#node/shop/orders/gift-card-hooks.ts'
-import { getAmountToPay } from '#node/shop/orders/ledger/due.ts'
+import { getAmountPayable } from '#node/shop/orders/ledger/due.ts'
 import { findLatest, getLatest, listEventsOf } from '#node/shop/orders/ledger/events.ts'
 import { listRelated, splitRefund } from '#node/shop/orders/ledger/exchanges.ts'
 import { isCardPurchase } from '#node/shop/orders/ledger/gift-cards.ts'
@@ -192,7 +192,7 @@ export const payOrder = command('gift-card.pay', {
     if (outdated !== null) return outdated
     if (isCardPurchase(before)) return reject({ problem: 'a gift card can’t pay for gift cards' }, before)
     if (countChanges(before) >= changesMax) return reject({ problem: tooManyChanges }, before)
-    const max = getAmountToPay(before)
+    const max = getAmountPayable(before)
     const card = rows.giftCards.find(body.hash)
     const balance = getSpendable(rows, card, before.currency)
     const { hash, amount = allocate([balance], max, body.restMin)[0]! } = body

@@ -35,6 +35,7 @@ import {
   withEntry,
 } from '#node/shop/orders/ledger/state-machine.ts'
 import { splitMetadata } from '#node/shop/orders/metadata.ts'
+import { assignDebtor, findOnInvoiceProblem } from '#node/shop/orders/on-invoice/credit-limit.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import type { OrderItems } from '#node/shop/orders/parts.ts'
@@ -173,6 +174,7 @@ function toNewOrder(
       note: draft.note,
       ...splitMetadata({}, draft.metadata, draft.personalKeys),
       paymentMethod: items.total > 0 ? draft.paymentMethod : undefined,
+      isOnInvoice: items.total > 0 ? draft.isOnInvoice : undefined,
     }),
     ...(base !== null && { exchangeFor: { order: base.id, number: base.number! } }),
   }
@@ -248,12 +250,17 @@ export const createOrder = command('order.create', {
         ...toStoredItems(tables, plan.items),
         ...omitUndefined({ lineMetadata: toLineMetadata(subject, plan) }),
       }
+      const { code: currency } = subject.conversion ?? tables.currency.own()
+      const problem = draft.isOnInvoice && findOnInvoiceProblem(tables, { ...items, currency })
+      if (problem)
+        return failed('conflict', problem, toErrorData({ problem, path: 'isOnInvoice' }, 'pending'))
       const placed = withCustomerTexts(tables, toNewOrder(tables, body, subject, items, position.atMs))
       const settled = subject.base === null ? placed : payByReturn(tables, placed, subject, plan, position)
       const order = restartDeadline(tables, settled, position.atMs)
       // Insert `order`, which already includes any payment from the returned items. Otherwise the
       // confirmation e-mail would ask for money that the return has covered.
       insert(tables, order, position.index, [])
+      assignDebtor(tables, order)
       reserve(tables, { ...order, quote: undefined }, plan, position.index)
       if (getRevision(order) > getRevision(placed)) storeChange(tables, placed, order, position)
       else completeIfReady(tables, order, position)
@@ -323,7 +330,7 @@ function applyEdit(
       paymentMethod = draft.paymentMethod,
       ...rest
     } = withCustomerTexts(tables, withItems(tables.orders.read(before.id), items), before.lines)
-    const terms = rest.total === 0 ? {} : omitUndefined({ payBy, paymentMethod })
+    const terms = rest.total === 0 && !rest.isOnInvoice ? {} : omitUndefined({ payBy, paymentMethod })
     return withEntry({ ...rest, ...terms, lineMetadata }, edit)
   }
   settleAhead(tables, [toEdited()], plan.repriced, position)
@@ -385,23 +392,25 @@ export const setPaymentMethod = command('order.set-payment-method', {
   level: 1,
   body: transitionBody
     .pick({ order: true, by: true, revision: true })
-    .extend({ paymentMethod: paymentMethodSchema }),
+    .extend({ paymentMethod: paymentMethodSchema, isOnInvoice: draftSchema.shape.isOnInvoice }),
   apply(tables: OrderRows, body, position): Changed {
-    const { order: id, paymentMethod, revision } = body
+    const { order: id, paymentMethod, isOnInvoice, revision } = body
     const before = tables.orders.get(id)
     if (before === null) return noSuchOrder
-    if (before.paymentMethod === paymentMethod) return succeeded(omitPersonalData(before))
+    if (before.paymentMethod === paymentMethod && before.isOnInvoice === isOnInvoice)
+      return succeeded(omitPersonalData(before))
     const outdated = checkRevision(before, revision)
     if (outdated !== null) return outdated
     const [invoice] = listDocuments(tables, before)
     const isAsking = invoice !== undefined && tables.invoices.get(invoice)!.amountDue > 0
     const problem =
       findMethodProblem(before, paymentMethod) ??
+      (isOnInvoice && findOnInvoiceProblem(tables, before)) ??
       (isAsking ? findReissueProblem(tables, before, invoice) : null)
     if (problem !== null) return reject({ problem }, before)
     // Remove the order's confirmation deadline, and stop counting it toward its shopper's limits on unpaid
     // orders. Both guard against fake orders, and staff have now handled this order.
-    const { confirmBy: _confirmBy, ...confirmed } = before
+    const { confirmBy: _confirmBy, isOnInvoice: _isOnInvoice, ...confirmed } = before
     tables.unpaid.delete(id)
     tables.deadlines.delete(id)
     const entry = {
@@ -409,14 +418,20 @@ export const setPaymentMethod = command('order.set-payment-method', {
       paymentMethod,
       previousMethod: before.paymentMethod,
     }
-    const changed = restartDeadline(tables, withEntry({ ...confirmed, paymentMethod }, entry), position.atMs)
+    const changed = restartDeadline(
+      tables,
+      withEntry({ ...confirmed, paymentMethod, ...(isOnInvoice && { isOnInvoice }) }, entry),
+      position.atMs,
+    )
     const outcome = update(
       tables,
       before,
       isAsking ? reissueInvoice(tables, changed, position) : changed,
       position,
     )
-    if (findRequestProblem(changed) === null) tables.orders.appendEvent(changed, 'payment-requested')
+    assignDebtor(tables, changed)
+    if (findRequestProblem(tables.orders.read(id)) === null)
+      tables.orders.appendEvent(changed, 'payment-requested')
     return outcome
   },
   ...resultByReference,

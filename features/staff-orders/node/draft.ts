@@ -69,6 +69,8 @@ export const draftSchema = z.object({
   /** If omitted, an edit keeps the order's discount code. Null removes the code. */
   discountCode: discountCodeSchema.nullable().optional(),
   paymentMethod: paymentMethodSchema.optional(),
+  /** For a new order or an exchange: it ships before it is paid, by bank transfer. No credit limit applies. */
+  isOnInvoice: z.literal(true).optional(),
   /** Exempts the buyer of a new order from tax. An edit or an exchange keeps the order's exemption. */
   exemption: orderExemptionSchema.optional(),
   ...orderDetailsSchema.shape,

@@ -5,6 +5,7 @@ import { sumByVariant } from '#crdt/lines.ts'
 import { findErasureProblem, findErasure } from '#node/shop/orders/erased-customer.ts'
 import { getRemainder } from '#node/shop/orders/ledger/credits.ts'
 import { getCurrent, type CurrentItems } from '#node/shop/orders/ledger/current.ts'
+import { awaitsInvoice } from '#node/shop/orders/ledger/due.ts'
 import { findLatest } from '#node/shop/orders/ledger/events.ts'
 import { isCardPurchase } from '#node/shop/orders/ledger/gift-cards.ts'
 import { hasHold, isInReview, describeHolds } from '#node/shop/orders/ledger/holds.ts'
@@ -75,6 +76,7 @@ export function findExchangeProblem(order: OrderRecord): Message | null {
 /** Returns why an order's customer can't be asked to pay, or null. */
 export function findRequestProblem(order: OrderRecord): Message | null {
   if (!isUnpaid(order) || order.isPaymentProcessing) return 'nothing is due for the order'
+  if (awaitsInvoice(order)) return 'the order is on invoice, and has no invoice yet'
   // Ignore the hold `unverified-buyer`, which delays only the shipment. The order is to be paid as usual.
   if (order.holds?.some((hold) => hold !== 'unverified-buyer')) return describeHolds(order)
   return order.contact?.email && findErasure(order) === null ? null : 'the order has no email address'

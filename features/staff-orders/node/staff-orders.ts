@@ -21,10 +21,11 @@ const previewQuery = query('order-preview', {
 
 /**
  * Hashes a draft, to recognize a retry of the same request. Parsing it first puts the keys in a fixed order.
- * `paymentMethod`, `locale` and `ignorePacking` are left out, because their defaults may change between retries.
+ * `paymentMethod`, `isOnInvoice`, `locale` and `ignorePacking` are left out, because their defaults may change between retries.
  */
 function hashDraft({
   paymentMethod: _paymentMethod,
+  isOnInvoice: _isOnInvoice,
   locale: _locale,
   ignorePacking: _ignorePacking,
   ...draft
@@ -32,11 +33,15 @@ function hashDraft({
   return hash('sha256', JSON.stringify(draftSchema.parse(draft))).slice(0, 32)
 }
 
-type Choices = { readonly paymentMethod?: string | undefined; readonly locale?: string | undefined }
+type Choices = {
+  readonly paymentMethod?: string | undefined
+  readonly isOnInvoice?: boolean | undefined
+  readonly locale?: string | undefined
+}
 
 /** Hashes the fields that `hashDraft` leaves out, as a request has named them. */
-function hashChoices({ paymentMethod, locale }: Choices): string {
-  return hash('sha256', JSON.stringify([paymentMethod, locale])).slice(0, 16)
+function hashChoices({ paymentMethod, isOnInvoice, locale }: Choices): string {
+  return hash('sha256', JSON.stringify([isOnInvoice ? 'on-invoice' : paymentMethod, locale])).slice(0, 16)
 }
 
 /** Creates, edits and exchanges orders for staff. The returned orders have no personal data. */
@@ -114,10 +119,10 @@ export class StaffOrderService {
    */
   setPaymentMethod(
     base: NonNullable<Draft['edit']>,
-    paymentMethod: PaymentMethod,
+    choice: { readonly paymentMethod: PaymentMethod; readonly isOnInvoice?: true | undefined },
     by: string,
   ): Promise<OrderRecord> {
-    return this.#context.log.submit(setPaymentMethod, { ...base, paymentMethod, by })
+    return this.#context.log.submit(setPaymentMethod, { ...base, ...choice, by })
   }
 
   /**

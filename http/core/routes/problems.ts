@@ -145,6 +145,14 @@ export const problemKinds = {
       'Choose one of `shippingOptions` or another address, ' +
       'get a new quote, and order with its hash and a new key.',
   },
+  'credit-limit': {
+    status: 409,
+    title: 'Credit limit exceeded',
+    meaning:
+      'With this order, the member would owe more on invoice than their group allows, or they can no longer ' +
+      'order on invoice.',
+    remedy: 'Order with another payment method, or after earlier invoices are paid. Use a new key.',
+  },
   'gift-card-changed': {
     status: 409,
     title: 'Gift card changed',

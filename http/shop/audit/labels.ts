@@ -178,6 +178,7 @@ const fields: Labels = {
   omitted: msg('Earlier attempts without an entry'),
   password: msg('Password'),
   bankTransfer: msg('Bank transfer'),
+  isOnInvoice: msg('On invoice'),
   onDelivery: msg('Payment on delivery'),
   iban: msg('IBAN'),
   accountHolder: msg('Account holder'),

@@ -43,6 +43,7 @@ const refusalMessages = {
   ),
   'discount-invalid': 'the discount code does not apply',
   'gift-card-changed': 'a gift card can’t pay its amount',
+  'credit-limit': 'the order on invoice would exceed the credit limit',
   'not-shippable': 'no shipping rate covers this order',
   conflict: 'the order was canceled before it was placed, or the shop could not place it',
 }
@@ -102,13 +103,14 @@ export async function placeOrder(
     locale: getLocaleToStore(shop),
     currency: shop.currencyCode,
   })
-  if ((body.paymentMethod ?? defaults.defaultPaymentMethod) === 'on-delivery')
+  if (body.isOnInvoice || (body.paymentMethod ?? defaults.defaultPaymentMethod) === 'on-delivery')
     await requireRecipient(attempt, body.contact)
   const gifts = body.gifts?.length ? body.gifts : undefined
   const request = {
     key,
     ...body,
     gifts,
+    isOnInvoice: body.isOnInvoice || undefined,
     ...defaults,
     ...extended,
     client: computeClientId(shop.signer, address),

@@ -86,6 +86,7 @@ const finalErrors: ErrorMessages = {
   'not-shippable': 'checkout.notShippable',
   'total-changed': 'checkout.totalChanged',
   'gift-card-changed': 'giftCard.changed',
+  'credit-limit': 'checkout.creditLimit',
   'too-large': 'checkout.tooLarge',
   'already-sold': 'checkout.ordered',
   'key-reused': 'checkout.ordered',

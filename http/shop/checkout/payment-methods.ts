@@ -6,6 +6,7 @@ import { bestEffort } from '#http/core/routes/page.ts'
 import { readNextOrder } from '#http/shop/carts/actions.ts'
 import { getRest } from '#http/shop/carts/gift-cards.ts'
 import { findOrderByKey, type Attempt } from '#http/shop/orders/order-contact.ts'
+import { requireTransfer } from '#http/shop/orders/payment/on-invoice.ts'
 import type { OrderBody } from '#http/shop/orders/schemas.ts'
 import { askHooks } from '#http/shop/quotes/hooks.ts'
 import type { CartView } from '#node/shop/carts/cart.ts'
@@ -16,6 +17,7 @@ import type { QuoteChoices } from '#node/shop/quotes/quote.ts'
 import { isSoukError } from '#util/errors.ts'
 import { getFieldErrors, invalidField } from '#util/field-errors.ts'
 import { onlyRetry } from './extended.ts'
+import { findInvoiceTerms } from './on-invoice.ts'
 import { quoteCart } from './quote.ts'
 
 /**
@@ -75,6 +77,7 @@ async function readPurchase(
   // Without a method for the currency, read the total too, because a free order needs no method.
   const needsCart =
     body.giftCards !== undefined ||
+    body.isOnInvoice === true ||
     wanted === 'on-delivery' ||
     (wanted === 'online' && mayExceedLimits) ||
     (wanted === undefined && !payments.isPayable({ currency }))
@@ -113,10 +116,15 @@ export async function requireOfferedMethod(
 ): Promise<Pick<OrderRequest, 'defaultPaymentMethod' | 'checkedLines'>> {
   const { shop } = attempt
   const { paymentMethod: method } = body
+  requireTransfer(body)
   const purchase = await readPurchase(attempt, body, cart)
   // Skip the check for an empty cart. Placing the order reports `empty-cart`, which is the more useful error.
   // But place no items that reach the cart meanwhile, because the method may not be offered for them.
   if (purchase === null) return onlyRetry
+  if (body.isOnInvoice) {
+    if ((await findInvoiceTerms(shop, attempt.user, purchase)) ?? (await findOrderByKey(attempt))) return {}
+    throw invalidField('isOnInvoice', 'is not offered to this shopper for this cart')
+  }
   // Skip the check for an order that is free, or that gift cards pay. It is placed without a payment method.
   if (purchase.total === 0) return {}
   const methods = shop.node.payments.listMethods(purchase)
@@ -127,5 +135,8 @@ export async function requireOfferedMethod(
 
 /** Returns whether an error rejects an order's payment method. */
 export function isMethodRefusal(error: unknown): boolean {
-  return isSoukError(error) && getFieldErrors(error).some(({ path }) => path === 'paymentMethod')
+  return (
+    isSoukError(error) &&
+    getFieldErrors(error).some(({ path }) => path === 'paymentMethod' || path === 'isOnInvoice')
+  )
 }

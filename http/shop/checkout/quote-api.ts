@@ -27,6 +27,7 @@ import { unusedCodeReasonSchema } from '#node/shop/quotes/quote.ts'
 import { shortageSchema } from '#node/shop/stock/stock.ts'
 import { countryCodes } from '#util/countries.ts'
 import { invalidField } from '#util/field-errors.ts'
+import { findInvoiceOffer } from './on-invoice.ts'
 import { toPurchase } from './payment-methods.ts'
 import { quoteBody, quoteCart, findShippingRefusal } from './quote.ts'
 
@@ -68,6 +69,18 @@ const quoteResponse = responseObject('Quote', {
   paymentMethods: z
     .array(methodResponse)
     .describe('The methods that can take the amount due, these items and this country'),
+  onInvoice: z
+    .object({
+      isOffered: z
+        .boolean()
+        .describe('Whether the credit covers the amount due. The order can then have `isOnInvoice`'),
+      available: moneyResponse
+        .optional()
+        .describe('What is left of the credit limit, in the shop’s own currency. Absent during a failover'),
+      termDays: z.int().describe('The days from the invoice to its due date'),
+    })
+    .optional()
+    .describe('Only for a member with a credit limit, and a cart with something to ship'),
   isPayable: z
     .boolean()
     .describe('False if the order would be refused, because none of the shop’s methods can take it'),
@@ -112,6 +125,7 @@ export const quoteRoutes = [
       if (codes?.length && !cards) throw invalidField('giftCards', 'no gift card has this code')
       const purchase = toPurchase(shop, cart, getRest(total, cards), choices)
       const currency = getCurrency(shop)
+      const onInvoice = await findInvoiceOffer(shop, user, purchase)
       const { shippingOptions, discountRefusal } = quoted
       // Leave the names as they are, because the order sends one of them back.
       const texts = [
@@ -136,7 +150,16 @@ export const quoteRoutes = [
         paymentMethods: shop.node.payments
           .listMethods(purchase)
           .map((id) => describeMethod(shop, id, purchase)),
-        isPayable: shop.node.payments.isPayable(purchase),
+        onInvoice: onInvoice
+          ? {
+              ...onInvoice,
+              available:
+                onInvoice.available === null
+                  ? undefined
+                  : serializeMoney(onInvoice.available, shop.node.currency.own()),
+            }
+          : undefined,
+        isPayable: onInvoice?.isOffered === true || shop.node.payments.isPayable(purchase),
         isVatIdSuspect: await isVatIdSuspect(contact.vatId),
         vatIdNotice: quoted.vatIdNotice,
         labels:

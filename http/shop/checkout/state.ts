@@ -33,6 +33,7 @@ import type { SoukError } from '#util/errors.ts'
 import type { OrderId, VariantId } from '#util/ids.ts'
 import { mergeMetadata, type Metadata } from '#util/metadata.ts'
 import type { Address } from '#util/postal-address.ts'
+import { findInvoiceOffer, type InvoiceOffer } from './on-invoice.ts'
 import { isForCart, toPurchase } from './payment-methods.ts'
 import { quoteCart } from './quote.ts'
 import { readShown } from './shown.ts'
@@ -75,6 +76,7 @@ export type PricedCheckout = Checkout & {
   readonly quoted: CartQuote
   readonly destination: Contact
   readonly purchase: Purchase
+  readonly invoiceOffer: InvoiceOffer | null
   readonly shortages: readonly Shortage[]
   /** The variant of each gift that the submitted form showed, and that the quote lacks. */
   readonly lostGifts: readonly VariantId[]
@@ -252,7 +254,8 @@ export async function priceCheckout(checkout: Checkout): Promise<PricedCheckout>
     })
     const lostGifts = listLostGifts(readShown(typed)?.gifts, quoted.quote)
     const codes = { enteredCode, savedCode: enteredCode ?? kept, codeError, entered }
-    return { ...checkout, quoted, destination, purchase, shortages, lostGifts, ...codes }
+    const invoiceOffer = await findInvoiceOffer(shop, cart.user, purchase)
+    return { ...checkout, quoted, destination, purchase, invoiceOffer, shortages, lostGifts, ...codes }
   }
   for (const code of new Set([newCode, applied].filter((text): text is string => Boolean(text)))) {
     try {

@@ -29,7 +29,7 @@ import { automaticDiscountsMax } from '#node/shop/discounts/discount.ts'
 import { listGiftVariants } from '#node/shop/quotes/best-quote.ts'
 import { findShippingRefusal } from './quote.ts'
 import { toShownCards, type Shown } from './shown.ts'
-import { hasChosenMethod, type Checkout, type PricedCheckout } from './state.ts'
+import { hasChosenMethod, type PricedCheckout } from './state.ts'
 
 /** Renders a radio button as a card. With an `id`, it keeps the focus when the script updates the form. */
 export function choiceCard(name: string, value: string, isChecked: boolean, label: Html, id = ''): Html {
@@ -89,8 +89,9 @@ export function shippingFields(checkout: PricedCheckout): Html {
  * Returns whether the shop's only payment method is online payment through a single provider. The checkout
  * then shows no choice of a payment method.
  */
-function isOnlineOnly({ shop: { node }, cart: { currency } }: Checkout): boolean {
+function isOnlineOnly({ shop: { node }, cart: { currency }, invoiceOffer }: PricedCheckout): boolean {
   return (
+    invoiceOffer === null &&
     node.payments.listMethods({ currency }).join() === 'online' &&
     node.gateways.listOffered({ currency }).length === 1
   )
@@ -100,8 +101,8 @@ function isOnlineOnly({ shop: { node }, cart: { currency } }: Checkout): boolean
  * Returns the first currency in which a purchase that can't be paid gets another payment method, such as a
  * currency that has a bank account. The total is left out, because it differs in that currency.
  */
-function findPayableCurrency({ shop: { node }, purchase }: PricedCheckout): string | undefined {
-  if (node.payments.isPayable(purchase)) return undefined
+function findPayableCurrency({ shop: { node }, purchase, invoiceOffer }: PricedCheckout): string | undefined {
+  if (invoiceOffer?.isOffered || node.payments.isPayable(purchase)) return undefined
   const { total: _total, ...anyTotal } = purchase
   const offered = node.payments.listMethods(anyTotal)
   return node.currency
@@ -115,7 +116,7 @@ function findPayableCurrency({ shop: { node }, purchase }: PricedCheckout): stri
 export function paymentRefusalText(checkout: PricedCheckout): string {
   const { shop, cart, purchase } = checkout
   const { i18n, node } = shop
-  if (node.payments.isPayable(purchase)) return ''
+  if (checkout.invoiceOffer?.isOffered || node.payments.isPayable(purchase)) return ''
   if (node.payments.hasProvider && node.payments.listMethods().length === 0)
     return i18n.t('pay.none.provider')
   const { currency } = cart
@@ -143,12 +144,26 @@ export function paymentRemark(checkout: PricedCheckout): Html {
   return html`<div id="payment-remark">${remark}</div>`
 }
 
+/** Returns the choice of payment on invoice, if a member's credit covers the purchase. */
+function listInvoiceChoices({ shop: { i18n }, invoiceOffer }: PricedCheckout): PaymentChoice[] {
+  if (!invoiceOffer?.isOffered) return []
+  const description = i18n.t('pay.about.on-invoice', { days: invoiceOffer.termDays })
+  return [{ value: 'on-invoice', name: i18n.t('pay.method.on-invoice'), description, brands: [] }]
+}
+
+/** Tells a member why payment on invoice is not among the choices. */
+function creditRemark({ shop: { i18n, node }, invoiceOffer }: PricedCheckout): Html | '' {
+  if (invoiceOffer === null || invoiceOffer.isOffered || invoiceOffer.available === null) return ''
+  const amount = i18n.money(invoiceOffer.available, node.currency.own().code)
+  return paragraph(smallText(i18n.t('pay.creditLeft', { amount })))
+}
+
 /** Renders the choice of a payment method, unless nothing is to pay. `checkout.js` replaces it by its id. */
 export function paymentFields(checkout: PricedCheckout): Html {
   const { shop, typed, purchase } = checkout
-  const methods = listPaymentChoices(shop, purchase)
+  const methods = [...listPaymentChoices(shop, purchase), ...listInvoiceChoices(checkout)]
   if (methods.length === 0 || isOnlineOnly(checkout) || purchase.total === 0)
-    return html`<div id="payment"></div>`
+    return html`<div id="payment">${creditRemark(checkout)}</div>`
   const chosen = methods.find(({ value }) => value === typed['paymentMethod']) ?? methods[0]
   const choice = (method: PaymentChoice): Html => {
     const { value, name, description, brands } = method
@@ -160,6 +175,7 @@ export function paymentFields(checkout: PricedCheckout): Html {
       <legend>${shop.i18n.t('pay.method')}</legend>
       ${methods.map(choice)}
     </fieldset>
+    ${creditRemark(checkout)}
   </div>`
 }
 

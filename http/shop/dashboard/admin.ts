@@ -171,6 +171,11 @@ function listOrderProblems({ sales, gateways }: Dashboard): Html[] {
       msg('{orders} {count, plural, one {needs} other {need}} a refund'),
     ),
     ...item(
+      sales?.summary.overdue ?? 0,
+      'overdue=true&sort=oldest',
+      msg('{orders} on invoice {count, plural, one {is} other {are}} overdue'),
+    ),
+    ...item(
       undeliverable,
       'undeliverable=true',
       msg(

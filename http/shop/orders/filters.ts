@@ -29,7 +29,7 @@ export const orderFilterQuery = z.object({
   open: openOrdersSchema
     .optional()
     .describe(
-      'Only open orders. `paid` includes free ones, and `to-ship` also those paid on delivery. ' +
+      'Only open orders. `paid` includes free ones, and `to-ship` also those paid on delivery or on invoice. ' +
         'An order with `holds` is only in `on-hold` and `any`. ' +
         '`shipped-unpaid` has shipped orders with an amount due, and `unresolved` the shipped, ' +
         'canceled and refunded ones that are disputed or overshipped, or have a repayment due, a ' +
@@ -42,6 +42,10 @@ export const orderFilterQuery = z.object({
     .literal('true')
     .optional()
     .describe('Only the open orders with a pre-ordered download that was deleted'),
+  overdue: z
+    .literal('true')
+    .optional()
+    .describe('Only the orders on invoice that are unpaid after their `dueDate`'),
   user: idSchema(parseUserId).optional().openapi({ type: 'string' }),
   email: z
     .string()
@@ -89,7 +93,7 @@ type OrderListParams = Omit<z.output<typeof adminOrdersQuery>, 'local'>
  */
 export function toOrderQuery(
   { i18n }: AppContext,
-  { sort, review, undeliverable, ...query }: OrderListParams,
+  { sort, review, undeliverable, overdue, ...query }: OrderListParams,
   staff?: Staff,
 ): OrderPageQuery {
   if (staff && query.discount !== undefined) requirePermission(staff, 'discounts:read')
@@ -98,6 +102,7 @@ export function toOrderQuery(
     ...resolvePeriod(query, i18n.timeZone),
     ...(sort === 'oldest' && { oldest: true }),
     ...(review && { review: true }),
+    ...(overdue && { overdue: true }),
     ...(undeliverable && { undeliverable: true }),
   }
 }

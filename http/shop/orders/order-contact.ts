@@ -99,6 +99,6 @@ export async function requireBillingAddress(
 export async function requireRecipient(attempt: Attempt, contact: Contact | undefined): Promise<void> {
   const errors = (['name', 'address'] as const)
     .filter((name) => !/[\p{L}\p{N}]/u.test(contact?.[name] ?? ''))
-    .map((name) => ({ path: `contact.${name}`, message: 'required for payment on delivery' }))
+    .map((name) => ({ path: `contact.${name}`, message: 'required for payment on delivery or on invoice' }))
   await refuseUnlessRetry(attempt, errors)
 }

@@ -35,6 +35,8 @@ const orderFields = [
 const paymentFields = [
   'payment',
   'paymentMethod',
+  'isOnInvoice',
+  'invoiceDue',
   'payBy',
   'confirmBy',
   'isPaymentProcessing',

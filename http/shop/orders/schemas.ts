@@ -23,14 +23,12 @@ import {
   orderPaymentSchema,
   holdSchema,
   refusalReasonSchema,
-  unpaidLimitSchema,
   referenceLengthMax,
   cardPaymentsMax,
 } from '#node/shop/orders/order.ts'
 import { orderStatusSchema } from '#node/shop/orders/parts.ts'
 import { paymentMethodSchema } from '#node/shop/orders/payment-methods.ts'
 import { trackingLengthMax, trackingNumbersMax } from '#node/shop/orders/shipments/tracking.ts'
-import { lowQuantityMax } from '#node/shop/stock/stock.ts'
 import { parseOrderId, type OrderId } from '#util/ids.ts'
 import { fitsTracking, parseLink } from './carriers.ts'
 import { orderFilterQuery } from './filters.ts'
@@ -90,6 +88,10 @@ export const orderBody = requestObject('NewOrder', {
   paymentMethod: paymentMethodSchema
     .optional()
     .describe('Default: the first of the quote’s `paymentMethods`'),
+  isOnInvoice: z
+    .boolean()
+    .optional()
+    .describe('Pay by bank transfer after the invoice. Only if the quote’s `onInvoice.isOffered`'),
   giftCards: z
     .array(z.strictObject({ code: cardCodeField, amount: moneyBody }))
     .max(cardPaymentsMax)
@@ -296,6 +298,14 @@ export const orderResponse = responseObject('Order', {
     .describe(
       'The chosen method. Absent if the order is free, or the shop offered none. `history` has the payments',
     ),
+  isOnInvoice: z
+    .literal(true)
+    .optional()
+    .describe('The order ships before it is paid, and never expires. Don’t wait for `order.paid`'),
+  dueDate: z.iso
+    .date()
+    .optional()
+    .describe('For an unpaid order on invoice: the due date of its invoice, once it has one'),
   amountToCollect: moneyResponse
     .optional()
     .describe('What is due on delivery, and in no shipment yet. The next parcel must collect it'),
@@ -484,38 +494,4 @@ export const orderChangeSpec = {
  */
 export function pathOrder(context: Context): OrderId {
   return pathId(context, 'id', parseOrderId, 'order')
-}
-
-/**
- * The extra fields that error responses about orders may have. Each description starts with the error code
- * that has the field.
- */
-export const orderProblemFields = {
-  order: z
-    .union([z.string(), orderResponse])
-    .optional()
-    .describe('already-sold: the id of the order with these items; conflict: the order'),
-  max: z
-    .int()
-    .optional()
-    .describe(
-      'conflict: the limit of the field in `errors`, in units or minor units; ' +
-        'unpaid-limit: the value of `limit`',
-    ),
-  shortages: z
-    .array(
-      z.object({
-        ...variantFields,
-        requested: z.int(),
-        available: z.int().nullable().describe(`Null if more than ${lowQuantityMax} are left`),
-      }),
-    )
-    .optional()
-    .describe('out-of-stock: the variants of which too little was left'),
-  limit: z
-    .enum(unpaidLimitSchema.shape.limit.options)
-    .optional()
-    .describe('unpaid-limit: the limit that the order would exceed'),
-  old: moneyResponse.optional().describe('total-changed: the total that the shopper agreed to'),
-  new: moneyResponse.optional().describe('total-changed: the current total'),
 }

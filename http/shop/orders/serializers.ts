@@ -32,6 +32,7 @@ import { loadPathOrder } from './actions.ts'
 import { trackingUrl } from './carriers.ts'
 import { translateOrder } from './language.ts'
 import { createEpcPayload } from './payment/epc-qr.ts'
+import { findDueDay } from './payment/on-invoice.ts'
 import { findWayToPay } from './payment/provider.ts'
 import { toVisibleOrder } from './permissions.ts'
 import { orderResponse, creditResponse } from './schemas.ts'
@@ -167,6 +168,7 @@ export function serializeOrder(order: OrderRecord, own: Currency) {
     refunding: unlessZero(refunding),
     credited: serializeMoney(credited, currency),
     writtenOff: unlessZero(writtenOff),
+    dueDate: findDueDay(order),
     confirmBy: getConfirmationDeadline(order) ?? undefined,
     isCancellationRequested: hasHold(order, 'cancellation-requested') || undefined,
     balance: serializeMoney(balance, currency),

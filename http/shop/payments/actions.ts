@@ -1,5 +1,6 @@
 import type { AppContext } from '#http/core/context.ts'
 import { nameBrands } from '#http/shop/orders/payment/brands.ts'
+import { fromMethodChoice } from '#http/shop/orders/payment/on-invoice.ts'
 import type { PaymentMethod, Purchase } from '#node/shop/orders/payment-methods.ts'
 
 /**
@@ -48,9 +49,12 @@ export function listPaymentChoices(shop: AppContext, purchase: Purchase): Paymen
  * Parses the value of a `PaymentChoice`, such as `online:stripe`. Returns the `paymentMethod` field for the
  * order, and the path of the payment page, relative to the order's page.
  */
-export function parsePaymentChoice(value = ''): { method: { paymentMethod?: string }; payPath: string } {
+export function parsePaymentChoice(value = ''): {
+  method: { paymentMethod?: string; isOnInvoice?: true }
+  payPath: string
+} {
   const gateway = /^online:([a-z\d-]+)$/.exec(value)?.[1]
   if (gateway !== undefined)
     return { method: { paymentMethod: 'online' }, payPath: `/pay?gateway=${gateway}` }
-  return { method: value.trim() === '' ? {} : { paymentMethod: value }, payPath: '/pay' }
+  return { method: value.trim() === '' ? {} : fromMethodChoice(value), payPath: '/pay' }
 }

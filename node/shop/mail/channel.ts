@@ -160,6 +160,7 @@ export class MailChannel implements Channel<MailResult> {
         ? !isCopy && matchesTypeFilter(['withdrawal', 'invoice', 'gift-card'], event.type)
         : isPaidOrShipped(order) ||
           isByStaff(order) ||
+          order.isOnInvoice === true ||
           hasType('order.payment-requested') ||
           (hasType('invoice') && sumCardPayments(order) === 0)
     if (isExempt) {

@@ -18,7 +18,7 @@ export function watchOrder(rows: OrderRows, id: OrderId, verb?: string): () => A
   const read = () => {
     const order = rows.orders.get(id)
     if (order === null) return null
-    const { status, holds, confirmBy, paymentMethod } = order
+    const { status, holds, confirmBy, paymentMethod, isOnInvoice } = order
     const { lines, total } = getCurrent(order)
     const { paid, refunded, credited } = getLedger(order)
     const name = (amount: number) => (order.conversion ? `${amount} ${order.currency}` : amount)
@@ -39,6 +39,7 @@ export function watchOrder(rows: OrderRows, id: OrderId, verb?: string): () => A
       holds,
       confirmBy,
       paymentMethod,
+      isOnInvoice,
       invoice: listDocuments(rows, order)[0],
       items,
     }

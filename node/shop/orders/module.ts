@@ -18,6 +18,7 @@ import { observeOwnLocale } from './former-locales.ts'
 import { findFirstCurrent } from './ledger/ledger.ts'
 import { getOrderAtRevision } from './ledger/state-machine.ts'
 import { orderOutcomeChanges, orderPlaceRpc, pendingOrdersRpc } from './messages.ts'
+import { DebtService } from './on-invoice/service.ts'
 import { orderRecordSchema } from './order.ts'
 import { OrderTable, orderEventTypes } from './orders-table.ts'
 import { OrderService } from './orders.ts'
@@ -50,6 +51,7 @@ export const ordersModule = defineModule({
     order_hours: 'voters',
     order_balances: 'voters',
     order_facts: 'voters',
+    order_debts: 'voters',
     order_texts: 'voters',
     order_keys: 'voters',
     uninvoiced_orders: 'voters',
@@ -197,6 +199,11 @@ export const ordersModule = defineModule({
           ) WITHOUT ROWID;
           CREATE INDEX order_facts_by_name ON order_facts (name, value);`,
       },
+      {
+        level: 5,
+        additive: `CREATE TABLE order_debts (log_index INTEGER PRIMARY KEY, debtor TEXT, amount INTEGER);
+          CREATE INDEX open_debts ON order_debts (debtor, amount) WHERE amount IS NOT NULL;`,
+      },
     ],
     local: [
       `CREATE TABLE outbox (
@@ -264,6 +271,7 @@ export const ordersModule = defineModule({
       expiry: { start: () => expireUnpaidOrders(core, staff) },
       review: createReviewService(core),
       balances: createBalanceService(core),
+      debts: new DebtService(core),
       commitments: new CommitmentService(core),
     }
   },

@@ -59,6 +59,7 @@ export const refusalReasonSchema = z.enum([
   'too-large',
   'conflict',
   'gift-card-changed',
+  'credit-limit',
 ])
 
 /** A limit on one client's unpaid orders, and its value. */
@@ -136,6 +137,13 @@ export const orderRecordSchema = z.object({
   group: groupIdSchema.optional(),
   /** Absent if the order is free, or the shop offered no method. */
   paymentMethod: paymentMethodSchema.optional(),
+  /** Set if the order ships before it is paid. Its method is `bank-transfer`, and it never expires. */
+  isOnInvoice: z.literal(true).optional(),
+  /**
+   * Never stored. Set in the result of a read if the order is on invoice and has its invoice. That is due `days`
+   * calendar days after the instant `from`.
+   */
+  invoiceDue: z.object({ from: text(), days: z.int(), timeZone: text() }).optional(),
   /** The order expires if no payment has arrived by then. */
   payBy: text().optional(),
   /**

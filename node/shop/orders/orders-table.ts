@@ -24,6 +24,8 @@ import { isInReview, putInReview, withHold } from './ledger/holds.ts'
 import { encodeOrder } from './ledger/old-shape/encoder.ts'
 import type { PublishedName } from './ledger/published.ts'
 import { hasOffer, omitOfferedTexts } from './offered-texts.ts'
+import { DebtTable } from './on-invoice/debts-table.ts'
+import { withInvoiceDue } from './on-invoice/invoice-due.ts'
 import { formatOrderNumber } from './order-number.ts'
 import type { OrderPayment, OrderRecord, OrderUpdate } from './order.ts'
 import { pickPersonalData, omitPersonalData } from './personal-data.ts'
@@ -122,6 +124,11 @@ const selectStored = `SELECT json, log_index,
   FROM orders WHERE id = ?`
 type StoredRow = { readonly json: string; readonly log_index: LogIndex; readonly has_facts: 0 | 1 }
 
+/** Returns the column `json` of `orders`. */
+function toJson(order: OrderRecord): string {
+  return JSON.stringify(omitPersonalData(order.invoiceDue ? { ...order, invoiceDue: undefined } : order))
+}
+
 /** Returns the column `metadata` of `order_contacts`. */
 function encodeMetadata({ metadata, lineMetadata, editedMetadata }: OrderRecord): string | null {
   return (metadata ?? lineMetadata ?? editedMetadata)
@@ -137,6 +144,7 @@ export class OrderTable extends Table {
   readonly review: ReviewTable
   readonly index: OrderIndex
   readonly facts: FactTable
+  readonly debts: DebtTable
   readonly commitments: CommitmentTable
   /** The module of gift cards sets this. A program without that module has no order that needs it. */
   giftCards: GiftCardHooks | undefined
@@ -163,6 +171,7 @@ export class OrderTable extends Table {
     this.review = new ReviewTable(database)
     this.index = new OrderIndex(database)
     this.facts = new FactTable(database)
+    this.debts = new DebtTable(database)
     this.commitments = new CommitmentTable(database, stock.committed)
     stock.causes.findOrderNumber = (id) => this.getHead(id)?.number ?? undefined
     this.#appendEvent = appendEvent
@@ -229,7 +238,7 @@ export class OrderTable extends Table {
       id,
     )
     if (row === undefined) return null
-    const order = toOrder(row)
+    const order = withInvoiceDue(this.connection, toOrder(row))
     const isOld = order.number !== null && row.changed_index <= (this.review.throughIndex() ?? -1)
     return isOld ? putInReview(order) : order
   }
@@ -257,7 +266,7 @@ export class OrderTable extends Table {
   /** Stores a new order, and returns it as it is stored. */
   insert(given: OrderRecord, index: LogIndex, tags: readonly Tag[]): OrderRecord {
     const order = this.#check(given)
-    const json = JSON.stringify(omitPersonalData(order))
+    const json = toJson(order)
     this.connection.run(
       `INSERT INTO orders (log_index, id, user, status, changed_index, tags, json)
         VALUES (?, ?, ?, ?, ?, ?, ?)`,
@@ -276,6 +285,7 @@ export class OrderTable extends Table {
     }
     this.facts.put(order, index, false)
     this.commitments.put(given, undefined, index)
+    if (order.isOnInvoice) this.debts.put(order)
     this.#newest.invalidate()
     this.appendEvent(order, order.number === null ? order.status : 'placed')
     if (Object.keys(pickPersonalData(order)).length === 0 && !hasOffer(order)) return order
@@ -354,7 +364,7 @@ export class OrderTable extends Table {
     // personal, so omit them if the order's contact has been erased. A command may have read the order,
     // erased its personal data, and now be storing the version that it read first.
     const isErased = hasOffer(order) && !this.hasContactRow(order.id)
-    const json = JSON.stringify(omitPersonalData(isErased ? omitOfferedTexts(order) : order))
+    const json = toJson(isErased ? omitOfferedTexts(order) : order)
     this.#tally(before, stored, -1)
     this.#tally(order, json, 1)
     const sql =
@@ -362,6 +372,7 @@ export class OrderTable extends Table {
     this.connection.run(sql, order.status, index, json, order.id)
     this.facts.put(order, row.log_index, row.has_facts === 1)
     this.commitments.put(given, before, row.log_index)
+    if (order.isOnInvoice ?? before.isOnInvoice) this.debts.put(order)
     this.index.refresh(order.id)
     this.#newest.invalidate()
     this.touch(order.id)
@@ -395,6 +406,7 @@ export class OrderTable extends Table {
   erasePersonalData(id: OrderId): void {
     this.connection.run(`DELETE FROM order_contacts WHERE ${ofOrder}`, id)
     const stored = this.#readStored(id)
+    if (stored?.isOnInvoice) this.debts.setDebtor(id, null)
     if (stored && hasOffer(stored)) this.rewrite(stored, null)
     else this.index.refresh(id)
   }

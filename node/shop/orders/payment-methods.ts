@@ -5,8 +5,10 @@ import { bankAccountSchema, type BankAccount } from '#node/shop/currency/bank-ac
 import type { FurtherCurrency } from '#node/shop/currency/further.ts'
 import type { CheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
 import type { Setting } from '#node/shop/settings/setting.ts'
+import type { SettingRows } from '#node/shop/settings/settings-table.ts'
 import { hourMs } from '#util/durations.ts'
 import { text } from '#util/id-schemas.ts'
+import { tryParseJson } from '#util/json.ts'
 
 /** Longest payment instructions, in characters. */
 export const instructionsLengthMax = 2_000
@@ -46,6 +48,15 @@ export const paymentSetting: Setting<PaymentSettings> = {
     bankTransfer: { enabled: false, instructions: '' },
     onDelivery: { enabled: false, instructions: '' },
   },
+}
+
+/**
+ * Reads the manual methods in the state machine. It falls back to the default if the stored setting is invalid.
+ * `records.write` stores any text there, which must not make the state machine throw.
+ */
+export function readPaymentSettings({ settings }: SettingRows): PaymentSettings {
+  const { name, schema, initial } = paymentSetting
+  return schema.safeParse(tryParseJson(settings.get(name)?.json ?? '{}')).data ?? initial
 }
 
 /**

@@ -74,6 +74,8 @@ export const orderPageQuerySchema = z.object({
   review: z.literal(true).optional(),
   /** Only the open orders with a pre-ordered download that was deleted. It needs feature level 5. */
   undeliverable: z.literal(true).optional(),
+  /** Only the orders on invoice that are unpaid after their due day. It needs feature level 5. */
+  overdue: z.literal(true).optional(),
   /** Exact match on the order number. */
   number: text().max(40).optional(),
   /** The code of a discount code or of a promotion that the order has. */

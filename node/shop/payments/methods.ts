@@ -114,7 +114,8 @@ export class PaymentMethodService {
 
   /** Returns whether an order is unpaid, and must be paid before it ships. */
   isAwaited(order: OrderRecord): boolean {
-    return (order.paymentMethod !== 'on-delivery' || order.requiresShipping === false) && isUnpaid(order)
+    const shipsUnpaid = order.paymentMethod === 'on-delivery' || order.isOnInvoice === true
+    return (!shipsUnpaid || order.requiresShipping === false) && isUnpaid(order)
   }
 
   /**

@@ -12,6 +12,7 @@ import { bookMutants } from './book-mutants.ts'
 import { bucketMutants } from './bucket-mutants.ts'
 import { cartMutants } from './cart-mutants.ts'
 import { catalogMutants } from './catalog-mutants.ts'
+import { creditMutants } from './credit-mutants.ts'
 import { historyMutants } from './history-mutants.ts'
 import { imageMutants } from './image-mutants.ts'
 import { latencyMutants } from './latency-mutants.ts'
@@ -28,6 +29,7 @@ const groups = {
   orders: orderMutants,
   books: bookMutants,
   'staff orders': staffOrderMutants,
+  credit: creditMutants,
   catalog: catalogMutants,
   carts: cartMutants,
   images: imageMutants,

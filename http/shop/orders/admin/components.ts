@@ -30,6 +30,7 @@ import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { formatRelease } from '#http/shop/catalog/backorders.ts'
 import { formatCurrentTotal } from '#http/shop/orders/actions.ts'
 import { trackingLinks } from '#http/shop/orders/carriers.ts'
+import { isOverdue } from '#http/shop/orders/payment/on-invoice.ts'
 import { parseRevision, formatRevision } from '#http/shop/orders/serializers.ts'
 import { isReadyToShip, awaitsRelease } from '#http/shop/orders/shipping/ready.ts'
 import { destinationLines } from '#http/shop/orders/storefront/components.ts'
@@ -109,6 +110,7 @@ export const refusalMessages = {
   'out-of-stock': msg('An item was out of stock.'),
   'discount-invalid': msg('The discount code did not apply.'),
   'gift-card-changed': msg('A gift card could no longer pay its amount.'),
+  'credit-limit': msg('The order on invoice would have exceeded the credit limit.'),
   'not-shippable': msg('No shipping rate covered the order.'),
   'unpaid-limit': msg(
     'The unpaid orders from its IP address would have exceeded a limit in your checkout settings.',
@@ -182,6 +184,7 @@ export function statusBadge(shop: AppContext, order: OrderRecord): Html {
   ${isPlain ? '' : badge(paymentLabel ?? '', payment)} ${isBeingPacked && badge(t('Being packed'))}
   ${getConfirmationDeadline(order) !== null && badge(t('Unconfirmed'))}
   ${awaitsRelease(shop, order) ? badge(t('Pre-order')) : isBackordered(order) ? badge(t('Backorder')) : ''}
+  ${isOverdue(shop, order) ? badge(t('Overdue'), 'hold') : order.isOnInvoice && getAmountDue(order) > 0 && badge(t('On invoice'))}
   ${isDueOnDelivery && badge(t('Due on delivery'))} ${order.awaitsReturn && badge(t('Awaiting return'))}
   ${order.erasure !== undefined && badge(t('Erasure pending'))}`
 }

@@ -41,6 +41,7 @@ import { formatCount } from '#http/core/ui/layouts/menu-counts.ts'
 import { formatCurrentTotal, loadPathOrder } from '#http/shop/orders/actions.ts'
 import { exportOrders } from '#http/shop/orders/export.ts'
 import { toOrderQuery, adminOrdersQuery } from '#http/shop/orders/filters.ts'
+import { formatDueDay } from '#http/shop/orders/payment/on-invoice.ts'
 import { orderExportQuery } from '#http/shop/orders/schemas.ts'
 import { orderSheets } from '#http/shop/orders/slots.ts'
 import { normalizeCode } from '#node/shop/discounts/discount.ts'
@@ -83,6 +84,7 @@ const filterNames = [
   'shippingMethod',
   'pickup',
   'undeliverable',
+  'overdue',
 ]
 const pageLength = 50
 
@@ -95,6 +97,7 @@ type Count =
   | 'unresolved'
   | 'awaitingReturn'
   | 'undeliverable'
+  | 'overdue'
 type StatusTab = {
   readonly label: string
   readonly list: FormValues
@@ -117,6 +120,7 @@ const statusTabs: readonly StatusTab[] = [
   },
   { label: msg('Pickups'), list: { pickup: 'to-collect' } },
   { label: msg('On hold'), list: { open: 'on-hold' }, count: 'onHold' },
+  { label: msg('Overdue'), list: { overdue: 'true' }, count: 'overdue' },
   { label: msg('Refund due'), list: { payment: 'refund-due' }, count: 'refundDue' },
   { label: msg('Unresolved'), list: { open: 'unresolved' }, count: 'unresolved' },
   { label: msg('Awaiting return'), list: { open: 'awaiting-return' }, count: 'awaitingReturn' },
@@ -133,8 +137,8 @@ const statusTabs: readonly StatusTab[] = [
 ]
 
 /** The query parameters that the order list's tabs set. */
-const tabParams = ['status', 'payment', 'open', 'pickup', 'undeliverable'] as const
-const noTab = { status: '', payment: '', open: '', pickup: '', undeliverable: '' }
+const tabParams = ['status', 'payment', 'open', 'pickup', 'undeliverable', 'overdue'] as const
+const noTab = { status: '', payment: '', open: '', pickup: '', undeliverable: '', overdue: '' }
 
 /** Keeps the pickups out of the tab “To ship”. The API's `to-ship` has them. */
 function omitPickups(filter: FormValues): FormValues {
@@ -167,7 +171,7 @@ function tabsHtml(filter: FormValues, counts: Pick<OrderSummary, Count> | null, 
     const countBadge = count === 0 || isNarrowed ? '' : html` ${badge(formatCount(count))}`
     const text = html`<span>${t(label)}</span>${countBadge}`
     // Staff handle the oldest open order first. In the other tabs, they look for recent orders.
-    const sort = 'open' in list || 'pickup' in list ? 'oldest' : ''
+    const sort = 'open' in list || 'overdue' in list || 'pickup' in list ? 'oldest' : ''
     return {
       href: listHref(filter, { ...noTab, ...list, sort }),
       text,
@@ -194,6 +198,7 @@ function filterForm(filter: FormValues, rates: readonly { readonly name: string 
     shippingMethod = '',
     pickup,
     undeliverable,
+    overdue,
   } = filter
   const names = new Set(['', ...rates.map((rate) => rate.name), shippingMethod])
   const methods = [...names].map((name) => [name, name || t('All')] as const)
@@ -212,14 +217,16 @@ function filterForm(filter: FormValues, rates: readonly { readonly name: string 
         type="hidden"
         name="status"
         value="${status}"
-      />${hidden({ open, user, discount, pickup, undeliverable })}`,
+      />${hidden({ open, user, discount, pickup, undeliverable, overdue })}`,
     searchInput(filter['q'], { placeholder: t('Name, email, product, order or tracking number') }),
     more,
   ])
 }
 
-/** Renders the time at which an unpaid or unconfirmed order expires, if it does. */
+/** Renders the time at which an unpaid or unconfirmed order expires, or the day on which its invoice is due. */
 function deadlineHtml({ branding }: AppContext, order: OrderRecord): Html | '' {
+  const day = formatDueDay(branding.admin, order)
+  if (day !== undefined) return smallText(t('Due {day}', { day }))
   const deadline = getDeadline(order) ?? getConfirmationDeadline(order)
   return deadline === null ? '' : smallText(t('Expires {time}', { time: branding.admin.time(deadline) }))
 }
@@ -260,10 +267,11 @@ function listActions({
   payment,
   open,
   undeliverable,
+  overdue,
 }: FormValues): (keyof typeof bulkActions)[] {
   if (open === 'awaiting-payment' || open === 'unpaid' || open === 'last-units')
     return ['paid', 'cancel', 'invoices', 'slips', 'delete']
-  if (open === 'shipped-unpaid') return ['paid', 'invoices', 'slips']
+  if (open === 'shipped-unpaid' || overdue) return ['paid', 'invoices', 'slips']
   if (open === 'on-hold') return ['cancel', 'paid', 'invoices', 'delete']
   if (undeliverable) return ['cancel', 'invoices']
   if (open === 'awaiting-return') return ['invoices']

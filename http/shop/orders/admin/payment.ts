@@ -21,6 +21,7 @@ import { disclosure, field, type Field, flagBox, type FormState, pair } from '#h
 import { readTypedAmount } from '#http/core/ui/forms/numbers.ts'
 import { msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { formatDueDay, toMethodChoice } from '#http/shop/orders/payment/on-invoice.ts'
 import { getReceivedOnMax, receivedOnMin } from '#http/shop/orders/payment/received-on.ts'
 import { getRefundable, mustAwaitDispute, type Refundable } from '#http/shop/orders/payment/refunds.ts'
 import { canChange } from '#http/shop/orders/permissions.ts'
@@ -364,6 +365,7 @@ function describeTenders(order: OrderRecord, record: PaymentRecord | null): stri
   const processing = record?.sessions.findLast(({ status }) => status === 'processing')?.provider
   const names = listTenders(order).map(({ method, provider }) => {
     if (method === 'gift-card') return t('Gift card')
+    if (toMethodChoice(order, method) === 'on-invoice') return t('On invoice')
     return provider ?? (method === 'online' ? processing : undefined) ?? t(methodLabels[method])
   })
   return [...new Set(names)].join(', ')
@@ -388,13 +390,14 @@ export function paymentCard(
   const expiry =
     deadline &&
     t('Unless it is paid, the order expires on {time}.', { time: shop.branding.admin.time(deadline) })
+  const day = formatDueDay(shop.branding.admin, order)
   const forms = canChange(staff, 'paid')
     ? [formsHtml(shop, order, failed, record, isNext), correctionsHtml(shop, order, failed)]
     : ''
   return html`<section class="box payment">
     <h2>${t('Payment')}</h2>
     ${methodHtml}
-    <p>${describePayment(order)} ${expiry}</p>
+    <p>${describePayment(order)} ${expiry} ${day && t('The invoice is due on {day}.', { day })}</p>
     ${ledgerHtml(shop, order)} ${forms}
   </section>`
 }

@@ -15,6 +15,7 @@ import { withSoldTexts } from '#http/shop/orders/language.ts'
 import { listOrderFields } from '#http/shop/orders/metadata.ts'
 import { isLinkable, getOrderLinks } from '#http/shop/orders/order-links.ts'
 import { nameTenders } from '#http/shop/orders/payment/brands.ts'
+import { describeDueDay } from '#http/shop/orders/payment/on-invoice.ts'
 import { findWayToPay, findPaymentUrl } from '#http/shop/orders/payment/provider.ts'
 import type { DueRefund } from '#http/shop/orders/payment/refund-parts.ts'
 import { createTransferQr, listTransferFacts } from '#http/shop/orders/payment/transfer.ts'
@@ -126,7 +127,8 @@ export function howToPay(shop: AppContext, mailed: MailedOrder, shipment?: numbe
   const hasCashDue = shipment !== undefined && getAmountToCollect(mailed, shipment) > 0
   const order = hasCashDue ? withHold(current, 'withdrawn', false) : current
   const way = findWayToPay(shop, order)
-  if (way === null) return paragraph(getAmountToPay(order) > 0 ? i18n.t('pay.arranged') : '')
+  const dueDay = describeDueDay(i18n, order)
+  if (way === null) return paragraph(getAmountToPay(order) > 0 ? i18n.t('pay.arranged') : dueDay)
   const { method, instructions, url, payBy } = way
   const deadline = paragraph(payBy ? i18n.t('order.payByText', { time: formatZonedTime(i18n, payBy) }) : '')
   const amount =
@@ -142,6 +144,7 @@ export function howToPay(shop: AppContext, mailed: MailedOrder, shipment?: numbe
     ),
     ...(qr === null ? [] : [{ kind: 'image', name: 'payment-qr', alt: i18n.t('pay.qr'), ...qr } as const]),
     ...deadline,
+    ...paragraph(dueDay),
   ]
   if (url !== null && isLinkable(order)) blocks.push(button(i18n.t('pay.now'), url))
   return [{ kind: 'panel', blocks }]

@@ -18,7 +18,7 @@ import { listCardRows } from '#http/shop/orders/payment/gift-cards.ts'
 import { listRefundRows } from '#http/shop/orders/payment/refund-parts.ts'
 import { destinationLines, describeDelay } from '#http/shop/orders/storefront/components.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
-import { getAmountToPay, hasFailedTooLate } from '#node/shop/orders/ledger/due.ts'
+import { getAmountToPay, hasFailedTooLate, awaitsInvoice } from '#node/shop/orders/ledger/due.ts'
 import type { EntryKind } from '#node/shop/orders/ledger/entry.ts'
 import { getLatest, type EventOf } from '#node/shop/orders/ledger/events.ts'
 import { sumCards } from '#node/shop/orders/ledger/gift-cards.ts'
@@ -259,8 +259,11 @@ export const reportLatest: Compose = (shop, order, number) => {
     case 'refund-failed':
     case 'refund-reversed':
       return refundFailed(shop, order, number, event)
-    // A change by staff is followed by `order.payment-requested`, which sends the email.
+    // A change by staff is followed by `order.payment-requested`, which sends the email, unless
+    // nothing is asked for yet.
     case 'method-changed':
+      if (awaitsInvoice(order))
+        return { ...opening(shop.i18n, 'edited', { number }), blocks: orderNow(shop, order) }
       return event.by === 'user' ? askToPay(shop, order, number) : null
     case 'reopened':
       return { ...opening(shop.i18n, 'reopened', { number }), blocks: orderNow(shop, order) }

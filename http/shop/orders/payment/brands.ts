@@ -13,6 +13,7 @@ import { listTenders, type Tender } from '#node/shop/orders/ledger/tenders.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { PaymentMethod } from '#node/shop/orders/payment-methods.ts'
 import type { GatewayDefinition } from '#node/shop/payments/gateway.ts'
+import { toMethodChoice } from './on-invoice.ts'
 
 const cardNetworks: ReadonlySet<string> = new Set([
   'American Express',
@@ -46,7 +47,7 @@ export function namePayButton(i18n: I18n, gateway: GatewayDefinition): string {
  */
 function nameTender({ i18n, node }: AppContext, order: OrderRecord, { method, provider }: Tender): string {
   if (method === 'gift-card') return i18n.t('giftCard.title')
-  if (method !== 'online') return i18n.t(`pay.method.${method}`)
+  if (method !== 'online') return i18n.t(`pay.method.${toMethodChoice(order, method)}`)
   const all = node.gateways.list()
   const isPaid = getCashLedger(order).paid > sumCardPayments(order)
   return nameBrands(i18n, !isPaid && all.length === 1 ? all : all.filter(({ name }) => name === provider))

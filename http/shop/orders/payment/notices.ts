@@ -23,6 +23,7 @@ import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { getAmountToCollect, getUncollectable } from '#node/shop/orders/shipments/cash-on-delivery.ts'
 import { namePayButton } from './brands.ts'
 import { listOtherMethods } from './choice.ts'
+import { describeDueDay, toMethodChoice } from './on-invoice.ts'
 import { type HowToPay, createPaymentPath, findPaymentUrl, findWayToPay, listWaysToPay } from './provider.ts'
 import { describeUndecided, listRefundRows, loadDueRefund } from './refund-parts.ts'
 import { createTransferQr, listTransferFacts } from './transfer.ts'
@@ -147,7 +148,11 @@ export function paymentNotice(
   if (order.isPaymentProcessing) return notice(i18n.t('pay.processing'))
   const ways = listWaysToPay(shop, order)
   const [own] = ways
-  if (own === undefined) return getAmountToPay(order) > 0 ? quietNotice(i18n.t('pay.arranged')) : ''
+  const dueDay = describeDueDay(i18n, order)
+  if (own === undefined) {
+    const text = getAmountToPay(order) > 0 ? i18n.t('pay.arranged') : dueDay
+    return text && quietNotice(text)
+  }
   const onlinePath = ways.some(({ method }) => method === 'online') ? createPaymentPath(shop, order) : null
   if (isAwaited && onlinePath !== null) {
     const link = textLink(onlinePath, i18n.t('pay.now'))
@@ -158,12 +163,13 @@ export function paymentNotice(
   const main =
     own.method === 'online'
       ? onlinePaymentHtml(i18n, order, payButtons(shop, order))
-      : html`<h2>${i18n.t(`pay.method.${own.method}`)}</h2>
+      : html`<h2>${i18n.t(`pay.method.${toMethodChoice(order, own.method)}`)}</h2>
           ${instructionsHtml(i18n, order, own)}`
   const alternative =
     own.method !== 'online' && onlinePath && paragraph(textLink(onlinePath, i18n.t('pay.onlineInstead')))
   const failure = hasFailedPayment(order) && html`<p role="alert">${strongText(i18n.t('pay.bounced'))}</p>`
   return html`<div class="notice how-to-pay">
-    ${failure} ${main} ${deadlineHtml(i18n, own)} ${alternative} ${access && otherMethodsHtml(shop, access)}
+    ${failure} ${main} ${deadlineHtml(i18n, own)} ${dueDay && paragraph(dueDay)} ${alternative}
+    ${access && otherMethodsHtml(shop, access)}
   </div>`
 }

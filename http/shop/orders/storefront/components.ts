@@ -34,7 +34,7 @@ import { toFact, totalsHtml } from '#http/shop/quotes/totals.ts'
 import { withCustomerTitles } from '#node/shop/orders/customer-texts.ts'
 import { sumCredits } from '#node/shop/orders/ledger/credits.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
-import { hasFailedTooLate, isWithdrawn } from '#node/shop/orders/ledger/due.ts'
+import { hasFailedTooLate, isWithdrawn, awaitsInvoice } from '#node/shop/orders/ledger/due.ts'
 import { getAmount, listEvents, type HistoryEvent } from '#node/shop/orders/ledger/events.ts'
 import {
   isCancelledExchange,
@@ -222,7 +222,11 @@ export function staleNotice(i18n: I18n, { stale }: Read): Html | '' {
  * the customer or the shop still owes. Both are empty until money has moved.
  * @param isAsking Whether the customer may be shown an amount due.
  */
-export function listBalance(i18n: I18n, order: OrderRecord, isAsking = !isWithdrawn(order)) {
+export function listBalance(
+  i18n: I18n,
+  order: OrderRecord,
+  isAsking = !isWithdrawn(order) && !awaitsInvoice(order),
+) {
   const { paid, refunded, credited, writtenOff, balance, offset } = getCashLedger(order)
   if (paid === 0 && offset === 0) return { rows: [], due: [] }
   const row = (key: MessageKey, amount: number, sign = '') =>

@@ -79,6 +79,7 @@ function nameFirstStep({ node }: AppContext, order: OrderRecord) {
   if (isCardPurchase(order)) return 'giftCard.next'
   if (order.status !== 'pending') return node.payments.isAwaited(order) ? 'order.nextPay' : 'order.nextPack'
   const isPrepaid =
+    !order.isOnInvoice &&
     order.total > sumCards({ giftCards: order.pendingCards }) &&
     (node.payments.getMethod(order) ?? 'on-delivery') !== 'on-delivery'
   return isPrepaid ? 'order.nextPayPending' : 'order.nextPack'

@@ -3,12 +3,14 @@
 import { isSameContact, pickAddress, type Contact } from '#crdt/order-details.ts'
 import type { EntryPosition } from '#node/core/log/commands.ts'
 import { isOpenStatus, isSale } from '#node/shop/orders/ledger/ledger.ts'
+import { isByStaff } from '#node/shop/orders/ledger/lifecycle.ts'
 import {
   changesMax,
   withEntry,
   tooManyChanges,
   countChanges,
 } from '#node/shop/orders/ledger/state-machine.ts'
+import { assignDebtor } from '#node/shop/orders/on-invoice/credit-limit.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { needsDelivery } from '#node/shop/orders/shipments/fulfillment.ts'
@@ -136,5 +138,7 @@ export function applyCorrection(
     createEntry('contact-changed', correction, position.atMs),
   )
   tables.orders.setContact(after)
+  // Staff may have mistyped the address. A member's own order keeps counting against the listed address.
+  if (!isSameEmail && isByStaff(after)) assignDebtor(tables, after)
   return update(tables, before, after, position)
 }

@@ -109,8 +109,8 @@ export function restartDeadline(
 ): OrderRecord {
   const { id, paymentMethod, total, isPaymentProcessing } = order
   // An exchange never expires. Only staff may cancel it, because only they know whether the returned items
-  // have arrived.
-  if (!canExpire(order) || order.exchangeFor !== undefined) return order
+  // have arrived. An order on invoice never expires either.
+  if (!canExpire(order) || order.exchangeFor !== undefined || order.isOnInvoice) return order
   // If the customer gets the payment link by e-mail, allow as much time as for a bank transfer. That is the
   // case if staff created the order or changed its payment method, or if a delayed payment has failed.
   const isMailed = isByStaff(order) || findLatest(order, 'method-changed', 'payment-failed')

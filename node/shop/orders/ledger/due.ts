@@ -16,12 +16,25 @@ export function isWithdrawn(order: OrderRecord): boolean {
 }
 
 /**
- * Returns what the customer is asked to pay, in minor units. That is the ledger's amount due, except that it
+ * Returns what the customer can pay now, in minor units. That is the ledger's amount due, except that it
  * is 0 after a withdrawal, and while a payment is under way that needs nothing from the customer.
  */
-export function getAmountToPay(order: OrderRecord): number {
+export function getAmountPayable(order: OrderRecord): number {
   const isUnderWay = order.isPaymentProcessing === true && !order.isShopperActionNeeded
   return isUnderWay || isWithdrawn(order) ? 0 : getAmountDue(order)
+}
+
+/**
+ * Returns whether an order on invoice has yet to get its invoice, which comes with its first parcel. If an edit has
+ * left nothing to ship, the order is paid in advance after all.
+ */
+export function awaitsInvoice({ isOnInvoice, invoiceDue, requiresShipping }: OrderRecord): boolean {
+  return isOnInvoice === true && invoiceDue === undefined && requiresShipping !== false
+}
+
+/** Returns what the customer is asked to pay. For an order on invoice, nothing asks before the invoice does. */
+export function getAmountToPay(order: OrderRecord): number {
+  return awaitsInvoice(order) ? 0 : getAmountPayable(order)
 }
 
 /**
@@ -32,6 +45,7 @@ export function isResumable(order: OrderRecord): boolean {
   const { status, payment, isPaymentProcessing } = order
   return (
     status === 'placed' &&
+    !order.isOnInvoice &&
     (payment === undefined || canExpire(order)) &&
     !isPaymentProcessing &&
     getAmountToPay(order) > 0 &&

@@ -7,7 +7,7 @@ import { translateAsSold, withCustomerTitles } from '#node/shop/orders/customer-
 import { findErasure } from '#node/shop/orders/erased-customer.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
-import { getInstructions, paymentSetting } from '#node/shop/orders/payment-methods.ts'
+import { getInstructions, readPaymentSettings } from '#node/shop/orders/payment-methods.ts'
 import { needsDelivery, isPartiallyShipped } from '#node/shop/orders/shipments/fulfillment.ts'
 import { findShippedAt, listShipments, isShipment } from '#node/shop/orders/shipments/shipments.ts'
 import type { Credit } from '#node/shop/quotes/credits.ts'
@@ -16,10 +16,9 @@ import type { Quote } from '#node/shop/quotes/quote.ts'
 import { paymentTermDaysDefault, type Seller } from '#node/shop/quotes/seller.ts'
 import { getAdjustment } from '#node/shop/quotes/totals.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
-import { tryParseJson } from '#util/json.ts'
 import { getQuote, listCredits, listStoredCredits } from './credits.ts'
 import { deductCredits, getCurrent, type CurrentItems } from './current.ts'
-import { getAmountToPay } from './due.ts'
+import { getAmountPayable } from './due.ts'
 import { findLatest, getLatest } from './events.ts'
 import { listCardShares, sumCards } from './gift-cards.ts'
 import { getRevision } from './history.ts'
@@ -110,20 +109,16 @@ export function toBuyer(
   return { buyer: { ...(billingAddress ?? address), ...omitUndefined({ company, vatId, recipient }) }, email }
 }
 
-function toPayment({ settings, currency }: OrderRows, order: OrderRecord): Pick<InvoiceDraft, 'payment'> {
+function toPayment(tables: OrderRows, order: OrderRecord): Pick<InvoiceDraft, 'payment'> {
   const { paymentMethod: method } = order
   // An invoice prints the instructions of its method whenever it shows an amount due. So leave the method out
   // if the customer is not asked for that amount, as after a withdrawal.
-  if (method === undefined || getAmountToPay(order) < getAmountDue(order)) return {}
-  const { name, schema, initial } = paymentSetting
-  // Fall back to the default if the stored setting is invalid. `records.write` stores any text there, which
-  // must not make the state machine throw.
-  const current = schema.safeParse(tryParseJson(settings.get(name)?.json ?? '{}')).data ?? initial
+  if (method === undefined || getAmountPayable(order) < getAmountDue(order)) return {}
   return {
     payment: {
       method,
       ...(isUnpaid(order)
-        ? getInstructions(current, method, currency.findFurther(order.currency))
+        ? getInstructions(readPaymentSettings(tables), method, tables.currency.findFurther(order.currency))
         : { instructions: '' }),
     },
   }

@@ -16,6 +16,7 @@ import { withCustomerTexts } from '#node/shop/orders/customer-texts.ts'
 import { listEvents } from '#node/shop/orders/ledger/events.ts'
 import { withHold } from '#node/shop/orders/ledger/holds.ts'
 import { getOrderAtRevision, withEntry } from '#node/shop/orders/ledger/state-machine.ts'
+import { assignDebtor } from '#node/shop/orders/on-invoice/credit-limit.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { planFulfillment } from '#node/shop/orders/shipments/fulfillment.ts'
@@ -185,6 +186,7 @@ export function applyOrderPlace(
   // Insert the order with its cards' payment, so that its confirmation asks only for the rest.
   const paid = payment ? withEntry(order, payment) : order
   const result = insert(tables, paid, index, tags)
+  assignDebtor(tables, order)
   if (isUnverified) tables.orders.appendEvent(order, 'held')
   for (const units of subtractUnits([], toStockUnits(getStore(order), order.lines)))
     tables.stock.add(units, { reason: 'order', order: order.id }, index)

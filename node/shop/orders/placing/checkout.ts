@@ -184,8 +184,12 @@ function findSoldCart(document: CartDocument, input: CheckoutInput): CartSnapsho
 }
 
 function toTerms({ request, isFromHold }: CheckoutInput, subtotal: number): OrderIntent['terms'] {
-  const { hash, shippingMethod, discountCode, client, locale, giftCards, availabilityIndex } = request
-  const paymentMethod = request.paymentMethod ?? request.defaultPaymentMethod
+  const { hash, shippingMethod, discountCode, isOnInvoice, locale, giftCards, availabilityIndex } = request
+  const paymentMethod = isOnInvoice
+    ? 'bank-transfer'
+    : (request.paymentMethod ?? request.defaultPaymentMethod)
+  // The credit limit takes the place of the limits on a client's unpaid orders.
+  const client = isOnInvoice ? undefined : request.client
   const total = hash === '*' ? undefined : (readShownTotal(hash) ?? subtotal)
   const gifts = request.gifts ?? giftsSchema.safeParse(readShownGifts(hash)).data
   return {
@@ -194,6 +198,7 @@ function toTerms({ request, isFromHold }: CheckoutInput, subtotal: number): Orde
       shippingMethod,
       discountCode,
       paymentMethod,
+      isOnInvoice,
       client,
       locale,
       gifts,

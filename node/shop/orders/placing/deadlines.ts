@@ -15,16 +15,21 @@ function putDeadline(tables: OrderRows, id: OrderId, withinMs: number, atMs: num
 
 /**
  * Starts an order's payment deadline, and returns its `payBy`. There is no deadline if the order is free or
- * paid on delivery, or if the shop sets no time limit for its payment method.
+ * paid on delivery or on invoice, or if the shop sets no time limit for its payment method.
  */
 export function startDeadline(
   tables: OrderRows,
-  { id, terms }: { readonly id: OrderId; readonly terms: Pick<OrderIntent['terms'], 'paymentMethod'> },
+  {
+    id,
+    terms,
+  }: { readonly id: OrderId; readonly terms: Pick<OrderIntent['terms'], 'paymentMethod' | 'isOnInvoice'> },
   total: number,
   atMs: number,
 ): Pick<OrderRecord, 'payBy'> {
   const withinMs = getTimeToPayMs(tables.pricing.checkoutSettings, terms.paymentMethod)
-  return withinMs === null || total === 0 ? {} : { payBy: putDeadline(tables, id, withinMs, atMs) }
+  return withinMs === null || total === 0 || terms.isOnInvoice
+    ? {}
+    : { payBy: putDeadline(tables, id, withinMs, atMs) }
 }
 
 /**

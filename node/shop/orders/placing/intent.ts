@@ -30,6 +30,8 @@ export const choiceFields = {
   /** From `normalizeCode`. */
   discountCode: discountCodeSchema.optional(),
   paymentMethod: paymentMethodSchema.optional(),
+  /** Only a member with a credit limit sets it, so the cluster has the feature level of groups. */
+  isOnInvoice: z.literal(true).optional(),
 }
 
 /** The gift cards that pay for a checkout. */
@@ -97,9 +99,13 @@ export function getRest({ terms }: Pick<OrderIntent, 'terms'>, total: number): n
 }
 
 /** Returns the payment method of a valid intent as a field of its order. An order has none if it is free, or if gift cards pay all of its `total`. */
-export function pickPaymentMethod({ terms }: OrderIntent, total: number): { paymentMethod?: PaymentMethod } {
+export function pickPaymentMethod(
+  { terms }: OrderIntent,
+  total: number,
+): { paymentMethod?: PaymentMethod; isOnInvoice?: true } {
   const paymentMethod = terms.paymentMethod as PaymentMethod | undefined
-  return paymentMethod === undefined || getRest({ terms }, total) === 0 ? {} : { paymentMethod }
+  if (paymentMethod === undefined || getRest({ terms }, total) === 0) return {}
+  return { paymentMethod, ...(terms.isOnInvoice && { isOnInvoice: true }) }
 }
 
 /** Returns the total to show for an order that is pending or refused: the one that the shopper saw. */

@@ -11,6 +11,7 @@ import {
 import type { Customer } from '#node/shop/discounts/discounts-table.ts'
 import { createScope } from '#node/shop/discounts/scope.ts'
 import { isCardPurchase } from '#node/shop/orders/ledger/gift-cards.ts'
+import { isWithinCredit } from '#node/shop/orders/on-invoice/credit-limit.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import type { CardShare } from '#node/shop/orders/parts.ts'
@@ -150,6 +151,8 @@ export function checkIntent(
   if (unpaidLimit !== null) return { reason: 'unpaid-limit', unpaidLimit }
   const giftCards = checkCards(tables, intent, priced)
   if (giftCards === null) return { reason: 'gift-card-changed' }
+  if (intent.terms.isOnInvoice && !isWithinCredit(tables, intent, getRest(intent, priced.total)))
+    return { reason: 'credit-limit' }
   // Check last whether the e-mail address has already used the code. The answer reveals whether that address
   // has ordered before. To find that out about a stranger, one must therefore submit an otherwise valid
   // order, and risk that it is really placed.

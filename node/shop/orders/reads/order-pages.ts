@@ -14,6 +14,8 @@ import { factCheck, filledFrom } from '#node/shop/orders/facts/fact-sql.ts'
 import { hasFact, type Fact, type FactName } from '#node/shop/orders/facts/facts.ts'
 import { unresolvedKey } from '#node/shop/orders/facts/released-indexes.ts'
 import { isUnpaid } from '#node/shop/orders/ledger/ledger.ts'
+import { listOverdue } from '#node/shop/orders/on-invoice/debt-lists.ts'
+import { withInvoiceDue } from '#node/shop/orders/on-invoice/invoice-due.ts'
 import { parseOrderNumber } from '#node/shop/orders/order-number.ts'
 import { paymentMethodSchema } from '#node/shop/orders/payment-methods.ts'
 import type { CommittedPage, OpenOrders, OrderPageQuery } from '#node/shop/orders/requests.ts'
@@ -86,7 +88,8 @@ type Filter = Source & {
   /** A second source, whose orders are added to this filter's. */
   readonly other?: Source
 }
-type Query = OrderPageQuery & { readonly timeline: Timeline | null }
+/** `nowMs` is the time by which `overdue` goes. */
+type Query = OrderPageQuery & { readonly timeline: Timeline | null; readonly nowMs?: number }
 /**
  * A search lists orders in two passes: first those whose contact or note matches (`customer`), and then all
  * other matches (`rest`). A list without a search has only the pass `rest`.
@@ -131,9 +134,18 @@ function toOpenFilter(
   const expression = `${arePickups ? isOpenPickup : isOpen} AND ${dueMethod}`
   const hasKey = `${expression} IN (${keys.map(() => '?').join(', ')})`
   const index = arePickups ? 'open_pickups' : 'open_orders'
-  if (open !== 'to-ship') return { index, expression, keys, check: hasKey, values: keys }
-  const values = [...keys, 'only-download', '', 'only-download', '']
-  return { index, expression, keys, check: `${hasKey} AND NOT ${factCheck}`, values }
+  // The index has an unpaid order on invoice as a bank transfer, although it ships before it is paid.
+  const isOnInvoice = `(${expression} = 'bank-transfer' AND ${typeOf('isOnInvoice')} IS NOT NULL)`
+  const source = { index, expression, keys }
+  if (open === 'awaiting-payment')
+    return { ...source, check: `${hasKey} AND NOT ${isOnInvoice}`, values: keys }
+  if (open !== 'to-ship') return { ...source, check: hasKey, values: keys }
+  return {
+    ...source,
+    other: { ...source, keys: ['bank-transfer'] },
+    check: `(${hasKey} OR ${isOnInvoice}) AND NOT ${factCheck}`,
+    values: [...keys, 'only-download', '', 'only-download', ''],
+  }
 }
 
 /**
@@ -211,7 +223,7 @@ function toScanFilter(check: string, ...values: Value[]): Filter {
   return { ...allOrders, check, values }
 }
 
-/** Returns the filters of a query, other than its period, its search text and `undeliverable`. */
+/** Returns the filters of a query, other than its period, its search text, `undeliverable` and `overdue`. */
 function toFilters(reader: Reader, query: FilterQuery): Filter[] {
   const { number, user, email, open, payment, status, discount, shippingMethod, pickup } = query
   const filters: Filter[] = []
@@ -425,11 +437,15 @@ function findStart({ q, cursor }: Query): Position {
 function* readMatches(reader: Reader, query: Query, search: OrderSearch | null): Steps<CommittedPage> {
   const filters = toFilters(reader, query)
   if (query.undeliverable) filters.push(toListFilter((yield* listDownloadOrders(reader)).undeliverable))
+  if (query.overdue) filters.push(toListFilter(yield* listOverdue(reader, query.nowMs!)))
   if (search?.named) filters.unshift(toListFilter(search.named))
   // If the search text is an order's number, list that order first. Thousands of other orders may contain the
   // same digits somewhere.
   const numbered = findNumbered(reader, filters, query)
-  const items = numbered === null || query.cursor !== undefined ? [] : [toOrder(readRow(reader, numbered))]
+  const items =
+    numbered === null || query.cursor !== undefined
+      ? []
+      : [withInvoiceDue(reader, toOrder(readRow(reader, numbered)))]
   let { pass, cursor } = findStart(query)
   const toNext = (after: LogIndex | null, within: Pass): string =>
     (within === 'customer' ? customerPrefix : '') + encodeCursorAfter(reader, query, after)
@@ -446,7 +462,7 @@ function* readMatches(reader: Reader, query: Query, search: OrderSearch | null):
       if (items.length === query.limit || sizeBytes > pageSizeBytesMax)
         return { items, next: toNext(...last) }
       const row = readRow(reader, index)
-      items.push(toOrder(row))
+      items.push(withInvoiceDue(reader, toOrder(row)))
       sizeBytes += Buffer.byteLength(row.json) + Buffer.byteLength(row.metadata ?? '')
       last = [index, pass]
     }

@@ -2,6 +2,7 @@ import { chunk } from 'es-toolkit/array'
 import type { Reader, Report, Steps } from '#node/core/state/reports/report.ts'
 import { countUnresolved, listDownloadOrders } from '#node/shop/orders/facts/fact-lists.ts'
 import { isSale } from '#node/shop/orders/ledger/ledger.ts'
+import { listOverdue, listShippable } from '#node/shop/orders/on-invoice/debt-lists.ts'
 import type { OrderStatus } from '#node/shop/orders/parts.ts'
 import { createdAt, parseOrder, periodSql, typeOf } from '#node/shop/orders/stored-order.ts'
 import { hourLength, toHourSums } from './order-hours.ts'
@@ -54,9 +55,9 @@ function* subtractExchanges(reader: Reader, hours: readonly Hour[], from: string
 }
 
 /** Summarizes the sales since an hour such as `2026-12-24T08`, and counts the orders that need attention. */
-export const summaryReport: Report<SummaryQuery, OrderSummary> = {
+export const summaryReport: Report<SummaryQuery & { readonly nowMs: number }, OrderSummary> = {
   url: import.meta.url,
-  *read(reader, { from, splits = [] }) {
+  *read(reader, { from, splits = [], nowMs }) {
     const sql = 'SELECT hour, placed, refused, total FROM order_hours WHERE hour >= ? ORDER BY hour LIMIT ?'
     const hours = reader.all<Hour>(sql, from, hoursMax)
     for (const minute of splits) {
@@ -67,16 +68,22 @@ export const summaryReport: Report<SummaryQuery, OrderSummary> = {
     yield
     const unresolved = yield* countUnresolved(reader)
     const { undeliverable, withNothingToShip: downloads } = yield* listDownloadOrders(reader)
-    const toPrepare = countOrders(reader, { open: 'to-ship', pickup: 'to-collect' }, downloads)
+    const overdue = yield* listOverdue(reader, nowMs)
+    const onInvoice = listShippable(reader)
+    const shippable = onInvoice.filter(({ index }) => !downloads.includes(index))
+    const toPrepare =
+      countOrders(reader, { open: 'to-ship', pickup: 'to-collect' }, downloads) +
+      shippable.filter(({ isPickup }) => isPickup).length
     return {
-      toShip: countOrders(reader, { open: 'to-ship' }, downloads) - toPrepare,
+      toShip: countOrders(reader, { open: 'to-ship' }, downloads) + shippable.length - toPrepare,
       toPrepare,
       onHold: countOrders(reader, { open: 'on-hold' }),
       unresolved,
-      awaitingPayment: countOrders(reader, { open: 'awaiting-payment' }),
+      awaitingPayment: countOrders(reader, { open: 'awaiting-payment' }) - onInvoice.length,
       awaitingReturn: countOrders(reader, { open: 'awaiting-return' }),
       refundDue: countOrders(reader, { payment: 'refund-due' }),
       undeliverable: undeliverable.length,
+      ...(overdue.length > 0 && { overdue: overdue.length }),
       hours,
     }
   },

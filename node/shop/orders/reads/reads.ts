@@ -72,7 +72,7 @@ function isLookup(query: OrderPageQuery): boolean {
   const isFirstOfAll = (cursor ?? status ?? email ?? shippingMethod ?? pickup) === undefined
   return (
     ((user ?? number) !== undefined || isFirstOfAll) &&
-    (payment ?? open ?? review ?? undeliverable ?? discount ?? q ?? from ?? to) === undefined
+    (payment ?? open ?? review ?? undeliverable ?? query.overdue ?? discount ?? q ?? from ?? to) === undefined
   )
 }
 
@@ -96,7 +96,9 @@ export class OrderReads {
     this.#pendingIntents = pendingIntents
     context.log.handleQuery(orderQuery, ({ order, user }) => this.#getLocal(order, user))
     context.log.handleQuery(pageQuery, (request) => this.listLocal(request))
-    context.log.handleQuery(summaryQuery, (request) => context.reports.run(summaryReport, request))
+    context.log.handleQuery(summaryQuery, (request) =>
+      context.reports.run(summaryReport, { ...request, nowMs: context.clusterTime.calendarMs() }),
+    )
     context.rpc.handle(pendingOrdersRpc, async (_from, { user }) => ({ orders: this.#localPending(user) }))
   }
 
@@ -144,6 +146,8 @@ export class OrderReads {
     const { user, status, payment, open, limit, cursor, number, q, from, to } = query
     if (query.undeliverable && !this.#context.log.supports({ level: 5 }))
       throw unsupported({ kind: 'the filter undeliverable' })
+    if (query.overdue && !this.#context.log.supports({ level: 5 }))
+      throw unsupported({ kind: 'the filter overdue' })
     const isPlain = [
       query.shippingMethod,
       query.pickup,
@@ -152,6 +156,7 @@ export class OrderReads {
       query.email,
       query.review,
       query.undeliverable,
+      query.overdue,
       query.discount,
       cursor,
       number,
@@ -209,12 +214,16 @@ export class OrderReads {
    * event loop. Every other query runs as a report on a worker thread.
    */
   async listLocal(query: OrderPageQuery): Promise<CommittedPage> {
-    const { stores, reports } = this.#context
+    const { stores, reports, clusterTime } = this.#context
     const first = isLookup(query) ? stores.shop.orders.page(query) : null
     const page =
       first !== null && (first.next === null || first.items.length === query.limit)
         ? first
-        : await reports.run(pageReport, { ...query, timeline: stores.shop.timelines.current() })
+        : await reports.run(pageReport, {
+            ...query,
+            timeline: stores.shop.timelines.current(),
+            nowMs: clusterTime.calendarMs(),
+          })
     return { ...page, items: page.items.map((order) => this.#asOwned(order, query.user)) }
   }
 

@@ -35,6 +35,8 @@ export const orderSummarySchema = z.object({
   awaitingReturn: z.int(),
   /** The number of orders in the list `undeliverable`. A voter of an earlier release omits it. */
   undeliverable: z.int().optional(),
+  /** The number of orders in the list `overdue`. Absent if there are none. */
+  overdue: z.int().optional(),
   hours: z.array(orderHourSchema),
 })
 /** Sales per hour, and counts of the orders that need attention. */

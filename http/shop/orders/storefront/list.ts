@@ -21,6 +21,7 @@ import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { accountSections } from '#http/shop/accounts/slots.ts'
 import { formatCurrentTotal } from '#http/shop/orders/actions.ts'
 import { translateOrder } from '#http/shop/orders/language.ts'
+import { describeDueDay } from '#http/shop/orders/payment/on-invoice.ts'
 import { awaitsOnlinePayment, createPaymentPath } from '#http/shop/orders/payment/provider.ts'
 import { ordersQuery } from '#http/shop/orders/schemas.ts'
 import { accountOrdersBlocks, shopperOrderRemarks } from '#http/shop/orders/slots.ts'
@@ -70,6 +71,7 @@ function listWaits(shop: AppContext, order: OrderRecord, others: readonly (strin
     due > 0 &&
       due !== getCurrent(order).total &&
       i18n.labeled(i18n.t('pay.due'), i18n.money(due, order.currency)),
+    due > 0 && describeDueDay(i18n, order),
     deadline && i18n.t('order.payBy', { time: i18n.time(deadline) }),
   ]
   return texts.filter((text): text is string => Boolean(text))

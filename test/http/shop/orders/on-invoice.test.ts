@@ -49,7 +49,7 @@ function toBuyer(app: TestNode, token: string) {
 async function register(app: TestNode, isVerified = true) {
   const { user } = await app.node.users.register({ email, password })
   if (isVerified) await app.node.customers.verifyEmail(user.id, 0)
-  const { json } = await fetchFrom(app, '/api/sessions', { json: { email, password } })
+  const { json } = await fetchFrom(app, '/api/session', { json: { email, password } })
   return { ...toBuyer(app, String(json['token'])), user: user.id }
 }
 
@@ -157,14 +157,15 @@ describe('a member’s order on invoice', () => {
   test('is chosen in the checkout’s form, which says when the credit is too low', async () => {
     const { app, fill } = await start()
     const shopper = new Shopper(app)
+    await shopper.open('/login')
     await shopper.send('/login', { email, password })
     await fill(5)
     expect(toWords(await shopper.open('/checkout'))).toContain('€500.00 is left of your credit limit')
-    await shopper.submit('/checkout', { ...contact, paymentMethod: 'on-invoice' })
+    await shopper.send('/checkout', { ...contact, paymentMethod: 'on-invoice' })
     expect(shopper.text).toContain('because your credit limit does not cover it')
     await fill(4)
     expect((await shopper.open('/checkout')).text).toContain('within 14 days of the invoice')
-    await shopper.submit('/checkout', { ...contact, paymentMethod: 'on-invoice' })
+    await shopper.send('/checkout', { ...contact, paymentMethod: 'on-invoice' })
     expect(toWords(shopper)).toMatch(/You pay on invoice/)
     expect(shopper.text).not.toContain('Loom Bank')
   })

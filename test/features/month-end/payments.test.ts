@@ -94,7 +94,7 @@ test('the list explains the open balances of each currency, with voids, gift car
     expect(sum(billed, 'Gross') - sum(rows, 'Amount')).toBe(sum(open, 'Balance'))
   }
   expect((await callAdmin(app, 'month-end')).json['giftCards']).toMatchObject([
-    { spent: euros(-5_000), refunded: euros(2_000) },
+    { spent: euros(-5_000), returned: euros(2_000) },
   ])
   expect((await callAdmin(app, 'month-end/payments')).json['rows']).toMatchObject([
     { method: 'bank-transfer', payments: euros(22_000), refunds: euros(-10_000), net: euros(12_000) },

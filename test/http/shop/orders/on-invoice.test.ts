@@ -10,7 +10,7 @@ import {
   startCardShop,
   toWords,
 } from '#test/features/gift-cards/card-shop.ts'
-import { setStock } from '#test/fixtures/checkout.ts'
+import { putCode, setStock } from '#test/fixtures/checkout.ts'
 import { francs, zloty } from '#test/fixtures/currencies.ts'
 import { buyerContact, configure, invoicingSettings } from '#test/fixtures/invoices.ts'
 import { asAdmin, fetchFrom, guest, type TestNode } from '#test/fixtures/shop.ts'
@@ -58,13 +58,12 @@ async function start(isVerified = true) {
   const { groups, debts } = app.node
   await groups.put({ id: 'trade', name: 'Trade', creditLimit: 50_000 })
   await groups.addMembers('trade', [email])
-  const promotion = {
+  await putCode(app.node, 'TRADE', {
     isAutomatic: true,
     title: 'Trade',
     group: 'trade',
     value: { type: 'percent', percent: '30' },
-  }
-  expect((await callAdmin(app, 'discounts/TRADE', promotion, 'PUT')).status).toBeLessThan(300)
+  })
   const list = async (query: string) =>
     Object.values((await callAdmin(app, `orders?${query}`)).json['items']!).map((one) => one!['id'])
   const send = (path: string, json: object, method = 'POST', more = {}) =>
@@ -193,7 +192,7 @@ describe('nobody can order on invoice', () => {
     await fill(1)
     expect((await place({ paymentMethod: 'on-delivery' })).status).toBe(400)
     expect((await place({ contact: { country: 'DE' } })).status).toBe(400)
-    await app.node.currency.put({ ...francs, isOffered: true })
+    await app.node.currency.put(francs)
     expect((await place({}, 'francs', '?currency=CHF')).json['errors']).toMatchObject([
       { path: 'isOnInvoice' },
     ])
@@ -231,7 +230,7 @@ describe('the debt', () => {
 
   test('counts another currency at the order’s book rate, and not what a gift card pays', async () => {
     const { app, fill, place, owed } = await start()
-    await app.node.currency.put({ ...zloty, account, isOffered: true })
+    await app.node.currency.put({ ...zloty, account })
     await fill(1)
     const { json } = await place({}, 'zloty', '?currency=PLN')
     await app.node.currency.put({ code: 'PLN', bookRate: '5' })

@@ -61,6 +61,9 @@ const agreedChanges = new Set([
   ...['place', 'refuse'].map(
     (verb) => `order.${verb}.body.properties.intent.properties.terms.properties.gifts.maxItems`,
   ),
+  // Only a member, so at feature level 5, can be refused as `credit-limit`.
+  'order-place response.properties.order.properties.reason.enum.12',
+  'pending-orders response.properties.orders.items.properties.reason.enum.12',
   // Zod now names the format differently. Its patterns are the same.
   'checkout.configure.body.properties.settings.properties.taxRates.items.properties.firstDay.format',
 ])

@@ -387,6 +387,8 @@ export function paymentCard(
   const deadline = getDeadline(order)
   const method = describeTenders(order, record)
   const methodHtml = method && paragraph(tHtml('Payment method: <strong>{method}</strong>', { method }))
+  const group = order.group && (shop.node.groups.find(order.group)?.name ?? order.group)
+  const groupHtml = group && paragraph(tHtml('Customer group: <strong>{group}</strong>', { group }))
   const expiry =
     deadline &&
     t('Unless it is paid, the order expires on {time}.', { time: shop.branding.admin.time(deadline) })
@@ -396,7 +398,7 @@ export function paymentCard(
     : ''
   return html`<section class="box payment">
     <h2>${t('Payment')}</h2>
-    ${methodHtml}
+    ${methodHtml} ${groupHtml}
     <p>${describePayment(order)} ${expiry} ${day && t('The invoice is due on {day}.', { day })}</p>
     ${ledgerHtml(shop, order)} ${forms}
   </section>`

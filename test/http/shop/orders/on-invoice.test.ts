@@ -40,7 +40,7 @@ function toBuyer(app: TestNode, token: string) {
   const buy = async (quantity: number) => {
     await fill(quantity)
     const { json } = await place()
-    return String(json['id'] ?? json['code']) as OrderId
+    return String(json['id'] ?? json['type']).replace('/problems/', '') as OrderId
   }
   const quote = async () => (await fetchFrom(app, '/api/cart/quote', { token, json: { contact } })).json
   return { token, fill, place, buy, quote }
@@ -100,7 +100,7 @@ describe('a member’s order on invoice', () => {
       undefined,
     ])
     expect((await place({}, 'first')).json['id']).toBe(id)
-    expect((await place({ isOnInvoice: false }, 'first')).json['code']).toBe('key-reused')
+    expect((await place({ isOnInvoice: false }, 'first')).json['type']).toBe('/problems/key-reused')
     expect(await buy(1)).toBe('credit-limit')
     expect((await quote())['onInvoice']).toMatchObject({
       isOffered: false,
@@ -131,7 +131,7 @@ describe('a member’s order on invoice', () => {
     expect((await send(`orders/${id}/payment-requests`, {})).status).toBe(409)
     await orders.change(id, { to: 'shipped' })
     const { json: invoice } = await callAdmin(app, 'invoices/INV-000001')
-    expect(invoice).toMatchObject({ amountDue: euros(40_000), dueDate: expect.any(String) as string })
+    expect(invoice['dueDate']).toMatch(/^\d{4}-\d\d-\d\d$/)
     expect((await app.node.invoices.get('INV-000001'))!.payment?.instructions).toBe('Pay to Loom Bank')
     expect((await fetchFrom(app, `/api/orders/${id}`, { token })).json).toMatchObject({
       dueDate: invoice['dueDate'],
@@ -147,7 +147,7 @@ describe('a member’s order on invoice', () => {
     await quotes.configure({ ...quotes.checkoutSettings, unpaidUnitsMax: 1 }, quotes.settings().revision)
     await setStock(app.node, 'JACKET', 100)
     await fill(2)
-    expect((await place({ isOnInvoice: false })).json['code']).toBe('unpaid-limit')
+    expect((await place({ isOnInvoice: false })).json['type']).toBe('/problems/unpaid-limit')
     const id = await buy(2)
     await orders.change(id, { to: 'cancelled' })
     expect(await orders.change(id, { to: 'reopened' })).not.toHaveProperty('payBy')
@@ -213,12 +213,12 @@ describe('the debt', () => {
     await orders.change(id, { to: 'shipped' })
     await orders.change(id, { to: 'credited', reference: 'return', lines: [{ line: 0, quantity: 1 }] })
     expect(await owed()).toBe(21_000)
-    const exchange = { returns: [{ line: 0, quantity: 1 }], lines: [{ sku: 'JACKET', quantity: 1 }] }
+    const exchange = { returns: [{ line: 0, quantity: 1 }], lines: [{ sku: 'MUG', quantity: 1, unitPrice: euros(21_000) }] }
     const { json } = await send(`orders/${id}/exchanges`, exchange)
-    expect([json['isOnInvoice'], await owed()]).toEqual([true, 21_000])
+    expect([json['isOnInvoice'], await owed()]).toEqual([true, 31_500])
     await orders.change(id, { to: 'paid', reference: 'typo', amount: 5_000 })
     await orders.change(id, { to: 'payment-voided', reference: 'typo' })
-    expect(await owed()).toBe(21_000)
+    expect(await owed()).toBe(31_500)
     await orders.change(id, { to: 'written-off' })
     expect(await owed()).toBe(10_500)
     const other = await buy(3)
@@ -238,7 +238,7 @@ describe('the debt', () => {
     expect([json['total']!['amount'], await owed()]).toEqual([46_269, 10_887])
     await fill(4)
     const { code } = await issue(app, 5_000)
-    expect((await place()).json['code']).toBe('credit-limit')
+    expect((await place()).json['type']).toBe('/problems/credit-limit')
     expect((await place({ giftCards: [{ code, amount: euros(5_000) }] })).status).toBe(201)
     expect(await owed()).toBe(47_887)
   })

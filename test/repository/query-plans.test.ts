@@ -59,6 +59,8 @@ const exceptions = [
   /FROM discounts INDEXED BY discounts_with_collections /,
   // An order has a bounded number of documents.
   /FROM invoices INDEXED BY invoices_by_order WHERE "order" = \? /,
+  // Runs only in reports, and reads a partial index that has only the unpaid orders on invoice.
+  /FROM order_debts INDEXED BY open_debts CROSS JOIN /,
   // Scans the result of a subquery, which has a limit.
   / LIMIT \d+\) later WHERE accepts\(later\.contact\)\)/,
   // Sorts less than one slice of orders.

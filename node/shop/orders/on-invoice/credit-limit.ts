@@ -8,7 +8,9 @@ import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { getInstructions, readPaymentSettings } from '#node/shop/orders/payment-methods.ts'
 import { paymentTermDaysDefault } from '#node/shop/quotes/seller.ts'
 import { normalizeEmail } from '#util/email.ts'
-import { onInvoiceLevel } from './debts-table.ts'
+
+/** The feature level of orders on invoice. */
+export const onInvoiceLevel = 5
 
 /**
  * Returns the days from an invoice to its due date, or null if the shop can take no order on invoice in a

@@ -4,9 +4,6 @@ import { getLedger } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderId } from '#util/ids.ts'
 
-/** The feature level of orders on invoice. */
-export const onInvoiceLevel = 5
-
 const ofOrder = 'log_index = (SELECT log_index FROM orders WHERE id = ?)'
 
 /**

@@ -3,8 +3,7 @@ import { query } from '#node/core/module.ts'
 import { hashAddress } from '#node/shop/accounts/address-hash.ts'
 import type { OrderContext } from '#node/shop/orders/orders-table.ts'
 import { text } from '#util/id-schemas.ts'
-import { findTermDays } from './credit-limit.ts'
-import { onInvoiceLevel } from './debts-table.ts'
+import { findTermDays, onInvoiceLevel } from './credit-limit.ts'
 
 const debtQuery = query('order-debt', {
   level: onInvoiceLevel,

@@ -135,7 +135,7 @@ function toOpenFilter(
   const hasKey = `${expression} IN (${keys.map(() => '?').join(', ')})`
   const index = arePickups ? 'open_pickups' : 'open_orders'
   // The index has an unpaid order on invoice as a bank transfer, although it ships before it is paid.
-  const isOnInvoice = `(${expression} = 'bank-transfer' AND ${typeOf('isOnInvoice')} IS NOT NULL)`
+  const isOnInvoice = `(${isOpen} AND ${dueMethod} = 'bank-transfer' AND ${typeOf('isOnInvoice')} IS NOT NULL)`
   const source = { index, expression, keys }
   if (open === 'awaiting-payment')
     return { ...source, check: `${hasKey} AND NOT ${isOnInvoice}`, values: keys }

@@ -137,7 +137,7 @@ describe('a member’s order on invoice', () => {
       dueDate: invoice['dueDate'],
       paymentInstructions: { amount: euros(40_000) },
     })
-    const shipped = (await readMails(app)).find(({ subject }) => /shipped|on its way/i.test(subject))!
+    const shipped = (await readMails(app)).find(({ subject }) => subject.endsWith('is on the way'))!
     expect(shipped.text).toMatch(/Please pay €400\.00[^]*Loom Bank[^]*Due date/)
   })
 

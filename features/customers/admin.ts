@@ -42,8 +42,8 @@ import { groupHref } from '#http/shop/groups/admin/paths.ts'
 import { loadOrder } from '#http/shop/orders/actions.ts'
 import { numberCell, statusBadge } from '#http/shop/orders/admin/components.ts'
 import { customerPaths } from '#http/shop/orders/slots.ts'
-import type { Group } from '#node/shop/groups/group.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
+import { toComparableEmail } from '#util/email.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import { customersQuery } from './api.ts'
 import { examinedOrdersMax, type Customer } from './node/customer.ts'
@@ -120,16 +120,19 @@ function contactHtml({ branding }: AppContext, { email, account, addresses, cont
   ${places.length > 0 && section(t('Addresses'), places)}`
 }
 
-function figuresHtml(shop: AppContext, customer: Customer, group: Group | undefined): Html {
-  const { paid, amountDue, refundDue, isComplete } = customer
+async function figuresHtml(shop: AppContext, customer: Customer): Promise<Html> {
+  const { email, paid, amountDue, refundDue, isComplete } = customer
+  const group = await shop.node.groups.findForAddress(email)
+  const debt = email === '' ? 0 : await shop.node.debts.sum(toComparableEmail(email))
   const partial = t('The sums cover the latest {count, number} orders.', { count: examinedOrdersMax })
-  return html`${factList('facts', [
+  return await html`${factList('facts', [
     [t('Orders'), formatCount(customer)],
     [t('Amount spent'), formatMoney(shop, paid)],
     amountDue > 0 && [t('The customer owes'), formatMoney(shop, amountDue)],
     refundDue > 0 && [t('Refund due'), formatMoney(shop, refundDue)],
     group !== undefined && [t('Customer group'), textLink(groupHref(group.id), group.name)],
     group?.creditLimit !== undefined && [t('Credit limit'), formatMoney(shop, group.creditLimit)],
+    (debt > 0 || group?.creditLimit !== undefined) && [t('Owed on invoice'), formatMoney(shop, debt)],
   ])}
   ${isComplete ? '' : mutedText(partial)}
   ${group && !customer.account?.isEmailVerified && mutedText(t('The checkout gives the group’s prices only once an account has verified this address.'))}`
@@ -171,7 +174,7 @@ async function customerView(visit: AdminVisit): Promise<View> {
   const title = nameCustomer(customer)
   const orders = listTable('list amounts', [], rows, t('No orders yet.'))
   const body = html`${breadcrumb(listPath, t('Customers'))} ${pageHead(title, actions)}
-    ${figuresHtml(shop, customer, await shop.node.groups.findForAddress(email))}
+    ${await figuresHtml(shop, customer)}
     <div class="columns customer">
       ${section(t('Orders'), [orders, page.links])}
       <div>${contactHtml(shop, customer)} ${notesCard(visit, 'customers', id, notes)}</div>

@@ -224,6 +224,12 @@ const formPages = editPages({
     const program = t(
       'Orders on invoice ship before they are paid. A program that ships when it gets the event order.paid will miss them.',
     )
+    const noInvoice = t(
+      'Nobody can order on invoice until you enter the seller’s details and your bank account.',
+    )
+    const canInvoice =
+      stored?.value.creditLimit === undefined ||
+      shop.node.debts.findTermDays(shop.node.currency.own().code) !== null
     const hasExceptions = stored?.value.exceptCollections !== undefined || visit.isRejected
     const members = stored && (await membersHtml(visit, stored.value))
     return {
@@ -239,7 +245,11 @@ const formPages = editPages({
             : '',
           stored ? await otherPricesHtml(shop, stored) : '',
         ]),
-        section(t('Orders on invoice'), [fields.creditLimit, paragraph(program, 'muted')]),
+        section(t('Orders on invoice'), [
+          canInvoice ? '' : warningNotice(noInvoice),
+          fields.creditLimit,
+          paragraph(program, 'muted'),
+        ]),
         section(
           t('Members'),
           [

@@ -108,6 +108,10 @@ function reviewForm({ shop, staff }: AdminVisit, review: Review, page: OrderPage
       t(
         'Members that you removed from a customer group since the backup are back, and get its prices again.',
       ),
+    shop.node.groups.list().some(({ creditLimit }) => creditLimit !== undefined) &&
+      t(
+        'Orders on invoice since the backup are gone, and no longer count against a credit limit. Create them again.',
+      ),
     findTender(shop) &&
       tLink(
         '<a>Gift cards</a> have got back what they spent since the backup, so new orders that older cards pay are held too. Take off what your copies of the lost orders name, and let your tills repeat their debits.',

@@ -213,7 +213,10 @@ describe('the debt', () => {
     await orders.change(id, { to: 'shipped' })
     await orders.change(id, { to: 'credited', reference: 'return', lines: [{ line: 0, quantity: 1 }] })
     expect(await owed()).toBe(21_000)
-    const exchange = { returns: [{ line: 0, quantity: 1 }], lines: [{ sku: 'MUG', quantity: 1, unitPrice: euros(21_000) }] }
+    const exchange = {
+      returns: [{ line: 0, quantity: 1 }],
+      lines: [{ sku: 'MUG', quantity: 1, unitPrice: euros(21_000) }],
+    }
     const { json } = await send(`orders/${id}/exchanges`, exchange)
     expect([json['isOnInvoice'], await owed()]).toEqual([true, 31_500])
     await orders.change(id, { to: 'paid', reference: 'typo', amount: 5_000 })
@@ -270,6 +273,8 @@ describe('staff', () => {
       'PUT',
     )
     expect([await owed(), await buy(1)]).toEqual([60_000, 'credit-limit'])
+    const { text } = await (await AdminClient.at(app)).get(`/admin/customers/${String(json['id'])}`)
+    expect(toWords({ text })).toContain('Credit limit €500.00 Owed on invoice €600.00')
     expect((await send('orders', { ...body, lines: [{ sku: 'CARD', quantity: 1 }] })).status).toBe(409)
   })
 

@@ -21,7 +21,12 @@ test('a member’s orders on invoice share one limit, at whichever node and unde
   for (const [index, { node }] of [...apps, app].entries()) {
     await node.carts.change(user.id, { kind: 'add', sku: 'LAMP' as Sku, quantity: 1 })
     const contact = { ...buyerContact, email: `${index}@example.org` }
-    const { order } = await node.orders.place(user.id, { key: `${index}`, hash: '*', contact, isOnInvoice: true })
+    const { order } = await node.orders.place(user.id, {
+      key: `${index}`,
+      hash: '*',
+      contact,
+      isOnInvoice: true,
+    })
     outcomes.push(order.reason ?? order.status)
   }
   expect(outcomes).toEqual(['placed', 'placed', 'credit-limit'])

@@ -66,7 +66,7 @@ function listWaits(shop: AppContext, order: OrderRecord, others: readonly (strin
     describeGoodsWait(shop, order) || (isSale(order.status) && describeDelay(shop, order)),
     due > 0 && hasFailedPayment(order) && i18n.t('order.payment-failed'),
     due > 0 &&
-      node.payments.isAwaited(order) &&
+      (node.payments.isAwaited(order) || order.paymentMethod === 'bank-transfer') &&
       i18n.t(order.isPaymentProcessing ? 'order.awaitsBank' : 'order.awaitsPayment'),
     due > 0 &&
       due !== getCurrent(order).total &&
@@ -78,11 +78,12 @@ function listWaits(shop: AppContext, order: OrderRecord, others: readonly (strin
 }
 
 /** Renders the button for what the shopper can do next, if that is one click. */
-function actionLink(shop: AppContext, order: OrderRecord): Html | '' {
+function actionLink(shop: AppContext, order: OrderRecord, hasRemarks: boolean): Html | '' {
   const { i18n } = shop
   if (!order.isMatchedByEmail && awaitsOnlinePayment(shop, order))
     return buttonLink(createPaymentPath(shop, order), i18n.t('pay.now'))
-  const tracking = findTrackingUrl(shop, order)
+  // A remark such as an open return shows that the parcel has arrived.
+  const tracking = hasRemarks || order.awaitsReturn ? null : findTrackingUrl(shop, order)
   return tracking === null ? '' : buttonLink(tracking, i18n.t('order.track'), 'secondary')
 }
 
@@ -109,7 +110,8 @@ function orderCard(shop: AppContext, order: OrderRecord, others: readonly (strin
       <span class="chips"
         >${shown.map(({ variant }) => privateThumbnail(node.catalog.variant(variant)?.image))}</span
       >
-      ${smallText(`${formatUnits(shown)} ${more}`, 'breakable')} ${actionLink(shop, order)}
+      ${smallText(`${formatUnits(shown)} ${more}`, 'breakable')}
+      ${actionLink(shop, order, others.some(Boolean))}
     </div>
   </li>`
 }

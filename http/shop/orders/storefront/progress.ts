@@ -4,7 +4,7 @@ import type { AppContext } from '#http/core/context.ts'
 import { trackingUrl } from '#http/shop/orders/carriers.ts'
 import { getAmountToPay, isWithdrawn } from '#node/shop/orders/ledger/due.ts'
 import { hasHold, isInReview } from '#node/shop/orders/ledger/holds.ts'
-import { isOpenStatus, isSale } from '#node/shop/orders/ledger/ledger.ts'
+import { isOpenStatus, isSale, isUnpaid } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { awaitsPickup, isPickup, listUnshippedLines } from '#node/shop/orders/shipments/fulfillment.ts'
 import { hasShipment, listShipments } from '#node/shop/orders/shipments/shipments.ts'
@@ -37,7 +37,9 @@ export function describeGoodsWait(shop: AppContext, order: OrderRecord): string 
 
 /** Returns the labels of the steps that an order has yet to take, in their order. */
 export function listUpcoming({ i18n, node }: AppContext, order: OrderRecord): string[] {
-  const payment = getAmountToPay(order) > 0 ? [i18n.t('pay.title')] : []
+  // An order that ships unpaid may not ask for its money before it ships.
+  const isOwed = getAmountToPay(order) > 0 || (hasGoodsToCome(order) && isUnpaid(order))
+  const payment = isOwed ? [i18n.t('pay.title')] : []
   const handover = i18n.t(isPickup(order) ? 'order.stepPickup' : 'order.stepShipping')
   const goods = hasGoodsToCome(order) || awaitsPickup(order) ? [handover] : []
   return node.payments.isAwaited(order) ? [...payment, ...goods] : [...goods, ...payment]

@@ -17,7 +17,7 @@ export const guides: Readonly<Record<string, readonly string[]>> = {
   'merchant/scanner.md': ['/admin/orders/pack'],
   'merchant/change-orders.md': ['/admin/orders/new', '/admin/orders/*/edit', '/admin/orders/*/exchange'],
   'merchant/refunds.md': ['/admin/orders/*/refund'],
-  'merchant/returns.md': ['/admin/withdrawals', '/admin/returns', '/admin/return-settings'],
+  'merchant/returns.md': ['/admin/returns', '/admin/return-settings'],
   'merchant/products.md': [
     '/admin/products',
     '/admin/new',
@@ -42,7 +42,7 @@ export const guides: Readonly<Record<string, readonly string[]>> = {
   'merchant/month-end.md': ['/admin/month-end'],
   'merchant/gift-cards.md': ['/admin/gift-cards', '/admin/gift-card-settings'],
   'merchant/theme.md': ['/admin/theme', '/admin/home', '/admin/menus', '/admin/pages'],
-  'merchant/consumer-law.md': ['/admin/legal'],
+  'merchant/consumer-law.md': ['/admin/legal', '/admin/withdrawals'],
   'merchant/texts.md': ['/admin/texts', '/admin/mail'],
   'merchant/languages.md': ['/admin/languages'],
   'merchant/redirects.md': ['/admin/redirects'],

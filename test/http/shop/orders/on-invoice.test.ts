@@ -325,3 +325,19 @@ describe('staff', () => {
     expect(await listOverdue()).toEqual([])
   })
 })
+
+test('the account and the timeline say that an order on invoice ships first, and is paid afterward', async () => {
+  const { app, buy, token } = await start()
+  const open = async (path: string) => toWords(await fetchFrom(app, path, { token }))
+  const id = await buy(1)
+  expect(await open('/account')).toMatch(
+    /Placed \S+ We’re preparing your order(?!.*Waiting for your payment)/,
+  )
+  expect(await open(`/orders/${id}`)).toContain('Shipping Not yet Payment Not yet')
+  await app.node.orders.change(id, { to: 'shipped' })
+  expect(await open('/account')).toMatch(/Shipped \S+ Waiting for your payment Due/)
+  expect(await open(`/orders/${id}`)).toMatch(/Timeline(?!.*Shipping Not yet).* Payment Not yet/)
+  await app.node.orders.change(id, { to: 'paid', reference: 'bank' })
+  for (const path of ['/account', `/orders/${id}`])
+    expect(await open(path)).not.toMatch(/Waiting for|Not yet/)
+})

@@ -138,10 +138,4 @@ async function sectionHtml({ shop, staff }: AdminVisit, { handle, variants }: Pr
 }
 
 /** Shows in the product form that earlier orders keep a cost that was changed. */
-export const earlierCostSection = productSections.fill({
-  read: (visit) => ({
-    errorCount: 0,
-    save: async () => null,
-    render: (product) => sectionHtml(visit, product),
-  }),
-})
+export const earlierCostSection = productSections.fill({ render: sectionHtml })

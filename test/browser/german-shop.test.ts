@@ -55,13 +55,8 @@ async function setUpShop(page: Page): Promise<void> {
   await inspect(page, 'de-discounts', 'HALLO10', '29,90 €')
   await follow(page, 'HALLO10')
   await inspect(page, 'de-discount')
-  await save(page, '/admin/new', { Title: 'Vase', Status: 'Active', Price: '49,90' })
-  await save(page, '/admin/new', {
-    Title: 'Kochbuch',
-    Status: 'Active',
-    Price: '12,90',
-    'Tax class': 'Ermäßigt',
-  })
+  await save(page, '/admin/new', { Title: 'Vase', Price: '49,90' }, 'Publish')
+  await save(page, '/admin/new', { Title: 'Kochbuch', Price: '12,90', 'Tax class': 'Ermäßigt' }, 'Publish')
   await save(page, '/admin/stock', { 'Quantity: Vase': '1', 'Quantity: Kochbuch': '10' })
   await inspect(page, 'de-stock')
 }

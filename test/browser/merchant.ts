@@ -19,10 +19,13 @@ export async function follow(page: Page, text: string): Promise<void> {
   await Promise.all([page.waitForEvent('load'), control.click()])
 }
 
-/** Fills in the page's fields. */
+/** Fills in the page's fields, and opens the sections that hide them. */
 export async function enter(page: Page, entries: Entries): Promise<void> {
   for (const [label, value] of Object.entries(entries)) {
     const field = page.getByLabel(new RegExp(`^\\s*${RegExp.escape(label)}`)).first()
+    await field.waitFor({ state: 'attached' })
+    const closed = field.locator('xpath=ancestor::details[not(@open)]/summary')
+    while ((await closed.count()) > 0) await closed.first().click()
     if (value === true) await field.check()
     else if (await field.evaluate((control) => control.matches('select')))
       await field.selectOption({ label: value })
@@ -31,10 +34,10 @@ export async function enter(page: Page, entries: Entries): Promise<void> {
 }
 
 /** Opens a form, fills it in and saves it. */
-export async function save(page: Page, path: string, entries: Entries): Promise<void> {
+export async function save(page: Page, path: string, entries: Entries, button = 'Save'): Promise<void> {
   await page.goto(path)
   await enter(page, entries)
-  await follow(page, 'Save')
+  await follow(page, button)
   expect(await page.locator('.error, [role=alert]:visible').allInnerTexts()).toEqual([])
 }
 

@@ -32,8 +32,8 @@ async function setUpShop(page: Page): Promise<void> {
   await follow(page, 'New York, postal codes 100…')
   await inspect(page, 'us-tax-rate')
   await save(page, '/admin/discounts/new', { Code: 'SHIP', 'Free shipping': true })
-  await save(page, '/admin/new', { Title: 'Lamp', Status: 'Active', Price: '129.99' })
-  await save(page, '/admin/new', { Title: 'Mug', Status: 'Active', Price: '18.50' })
+  await save(page, '/admin/new', { Title: 'Lamp', Price: '129.99' }, 'Publish')
+  await save(page, '/admin/new', { Title: 'Mug', Price: '18.50' }, 'Publish')
 }
 
 async function placeOrder(page: Page): Promise<void> {

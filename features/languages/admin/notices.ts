@@ -7,7 +7,7 @@ import { listLocales, listPublished } from '#features/languages/language.ts'
 import { indexProduct } from '#features/languages/progress.ts'
 import { readText } from '#features/languages/texts.ts'
 import { savedNotices } from '#http/core/routes/admin-page.ts'
-import { notice, textLink, warningNotice, itemList } from '#http/core/ui/components.ts'
+import { notice, smallText, textLink, warningNotice, itemList } from '#http/core/ui/components.ts'
 import { section } from '#http/core/ui/forms/fields.ts'
 import { nameLanguage, t } from '#http/core/ui/i18n/admin.ts'
 import { productSections } from '#http/shop/catalog/slots.ts'
@@ -73,23 +73,18 @@ export const outdatedNotices = dashboardNotices.fill({
 /** The section of the product form that leads to the product's texts in each language. */
 export const productTranslations = productSections.fill({
   position: 90,
-  read: ({ shop }) => ({
-    errorCount: 0,
-    save: async () => null,
-    async render({ handle }) {
-      const originals = [...indexProduct(shop, handle).values()]
-      const slice = shop.node.createTimeSlice(textsPerSlice)
-      const items = await Array.fromAsync(listLocales(shop), async (locale) => {
-        const counts = { missing: 0, outdated: 0, translated: 0, unused: 0 }
-        for (const original of originals) {
-          await slice.step()
-          counts[readText(shop, locale, original).state] += 1
-        }
-        const link = textLink(toTextsHref(locale, { product: handle }), nameLanguage(locale))
-        return [link, ': ', describeProgress(counts)]
-      })
-
-      return await html`${items.length > 0 && section(t('Translations'), itemList(items, 'plain-list'))}`
-    },
-  }),
+  async render({ shop }, { handle }) {
+    const originals = [...indexProduct(shop, handle).values()]
+    const slice = shop.node.createTimeSlice(textsPerSlice)
+    const items = await Array.fromAsync(listLocales(shop), async (locale) => {
+      const counts = { missing: 0, outdated: 0, translated: 0, unused: 0 }
+      for (const original of originals) {
+        await slice.step()
+        counts[readText(shop, locale, original).state] += 1
+      }
+      const link = textLink(toTextsHref(locale, { product: handle }), nameLanguage(locale))
+      return [link, smallText(describeProgress(counts), 'subline')]
+    })
+    return await html`${items.length > 0 && section(t('Translations'), itemList(items, 'plain-list'))}`
+  },
 })

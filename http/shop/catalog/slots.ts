@@ -10,7 +10,7 @@ import type { ViewParts } from '#http/core/ui/layouts/parts.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import type { Variant } from '#node/shop/catalog/variant.ts'
 import type { SoukError } from '#util/errors.ts'
-import type { Handle } from '#util/ids.ts'
+import type { Handle, VariantId } from '#util/ids.ts'
 
 /** A product with the prices that shoppers see, and its chosen variant. */
 export type ShownProduct = { readonly product: Product; readonly variant: Variant }
@@ -51,21 +51,47 @@ export const productViews = defineSlot<{
 /** A slot for extra paths in the sitemap. */
 export const sitemapPaths = defineSlot<{ readonly list: (shop: AppContext) => readonly string[] }>()
 
-/** A section of the product form, with what was typed into it. */
-export type ProductSection = {
-  /** The product is saved only if no section has an error. */
-  readonly errorCount: number
-  readonly render: (product: Product) => Promise<Html>
+/** A slot for sections in the side column of an existing product's form. They have no inputs. */
+export const productSections = defineSlot<{
+  readonly render: (visit: AdminVisit, product: Product) => Promise<Html>
+}>()
+
+/** The stock of a stored variant in the product form. */
+export type VariantStock = {
+  /** The field of the quantity. */
+  readonly quantity: Html
+  /** The controls that few merchants need, such as "Sell when out of stock". */
+  readonly settings: Html
+  /** Whether `settings` differ from the usual ones. */
+  readonly hasSettings: boolean
+  readonly badge: Html | ''
+  readonly isSoldOut: boolean
+}
+
+/** The stock of the variants on one page of the product form. */
+export type StockInputs = {
+  /** It lacks the variants whose stock can't be read now. */
+  readonly byVariant: ReadonlyMap<VariantId, VariantStock>
+  /** A hint, and hidden inputs that carry what staff have typed on other pages. */
+  readonly footer: Html
+}
+
+/** What staff have typed into the product form about the stock of stored variants. */
+export type StockEdits = {
+  /** Lists the variants whose stock has an error. The product is saved only if there is none. */
+  readonly listInvalid: () => VariantId[]
+  readonly render: (product: Product, shown: ReadonlySet<VariantId | null>) => Promise<StockInputs>
   /** Runs after the product is saved. Returns null, or why it failed, in the admin's language. */
   readonly save: () => Promise<{ readonly error: SoukError; readonly message: string } | null>
 }
 
 /**
- * A slot for sections in the admin's form of an existing product, below its variants. `form` is empty until
- * the form is submitted.
+ * A slot for the stock in the form of an existing product. Only the first contribution is used. `form` is empty
+ * until the form is submitted. Edits of variants other than `variants` are dropped, because the form no longer has
+ * those variants.
  */
-export const productSections = defineSlot<{
-  readonly read: (visit: AdminVisit, form: FormValues) => ProductSection
+export const productStock = defineSlot<{
+  readonly read: (visit: AdminVisit, form: FormValues, variants: ReadonlySet<VariantId | null>) => StockEdits
 }>()
 
 /** A slot for copying what a feature stores about a product, once staff have saved a duplicate of it. */

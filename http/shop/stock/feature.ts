@@ -6,7 +6,7 @@ import { productColumns } from '#http/shop/catalog/slots.ts'
 import { backorderPages, backorderRoutes } from './admin/backorders.ts'
 import { historyPage } from './admin/history.ts'
 import { stockPages, stockScript } from './admin/page.ts'
-import { stockSection } from './admin/product-stock.ts'
+import { stockInputs } from './admin/product-stock.ts'
 import { stocktakingPages } from './admin/stocktaking/pages.ts'
 import { storePages, storesPath } from './admin/stores.ts'
 import { listStockCells } from './admin/summaries.ts'
@@ -40,5 +40,5 @@ export const stockFeature = defineFeature({
   ],
   events: [stockEvents, storeStockEvents],
   problemFields: stockProblemFields,
-  fills: [stockSection, productColumns.fill({ label: msg('Stock'), render: listStockCells })],
+  fills: [stockInputs, productColumns.fill({ label: msg('Stock'), render: listStockCells })],
 })

@@ -37,7 +37,9 @@ test('a product’s page says how much of it is translated, and leads to its tex
   const { app, client } = await start()
   await writeTexts(app, [{ source: 'Stool', translation: 'Tabouret' }])
   const { text } = await client.get('/admin/products/seat')
-  expect(text).toContain(`href="${path}?product=seat">French</a>: 3 of 4 untranslated, 0 outdated.`)
+  expect(text).toContain(
+    `href="${path}?product=seat">French</a><small class="subline">3 of 4 untranslated, 0 outdated.`,
+  )
 })
 
 test('a product is not fully translated until the attributes of its vendor are', async () => {

@@ -9,9 +9,10 @@ const allowedTags = new Set(
 
 /**
  * The texts in the textarea's `data-labels`.
- * @typedef {'bold' | 'italic' | 'heading' | 'paragraph' | 'bullets' | 'numbers' | 'clear'} Tool
+ * @typedef {'bold' | 'italic' | 'heading' | 'paragraph' | 'bullets' | 'numbers' | 'clear'} Format
+ * @typedef {Format | 'link' | 'image' | 'source'} Tool
  * @typedef {'linkPrompt' | 'altPrompt' | 'uploading' | 'failed'} Prompt
- * @typedef {Record<Tool | Prompt | 'toolbar' | 'link' | 'image' | 'source', string>} Labels
+ * @typedef {Record<Tool | Prompt | 'toolbar', string>} Labels
  */
 
 /** The cast is safe, because `getSelection` returns null only in a hidden frame. */
@@ -151,17 +152,16 @@ function insertImage(editor, labels, status) {
 }
 
 /**
- * Each tool's symbol, the key of its title in the textarea's `data-labels`, and its command.
- * @type {[symbol: string, title: Tool, command: string, value?: string][]}
+ * The tools that run a command of the browser. A tool's name selects its icon and its label.
+ * @type {[name: Tool, command: string, value?: string][]}
  */
 const tools = [
-  ['B', 'bold', 'bold'],
-  ['I', 'italic', 'italic'],
-  ['H', 'heading', 'formatBlock', 'h3'],
-  ['¶', 'paragraph', 'formatBlock', 'p'],
-  ['•', 'bullets', 'insertUnorderedList'],
-  ['1.', 'numbers', 'insertOrderedList'],
-  ['⌫', 'clear', 'removeFormat'],
+  ['bold', 'bold'],
+  ['italic', 'italic'],
+  ['heading', 'formatBlock', 'h3'],
+  ['paragraph', 'formatBlock', 'p'],
+  ['bullets', 'insertUnorderedList'],
+  ['numbers', 'insertOrderedList'],
 ]
 
 /**
@@ -173,17 +173,16 @@ const tools = [
 const createElement = (tag, properties) => Object.assign(document.createElement(tag), properties)
 
 /**
- * @param {string} text
- * @param {string} title
+ * @param {Tool} name
+ * @param {Labels} labels
  * @param {() => void} run
  */
-function toolButton(text, title, run, className = '') {
+function toolButton(name, labels, run) {
   const button = createElement('button', {
     type: 'button',
-    className,
-    textContent: text,
-    title,
-    ariaLabel: title,
+    className: `icon-button ${name}-tool`,
+    title: labels[name],
+    ariaLabel: labels[name],
   })
   // Prevents the click from clearing the editor's selection.
   button.addEventListener('mousedown', (event) => event.preventDefault())
@@ -208,7 +207,7 @@ function attachEditor(area) {
   const { html, isLossless } = sanitize(area.value)
   const labels = /** @type {Labels} */ (JSON.parse(area.dataset.labels ?? ''))
   const field = /** @type {HTMLElement} */ (area.closest('.field'))
-  const name = createElement('div', { id: 'description-name' })
+  const name = createElement('div', { id: `${area.id}-name`, className: 'editor-name' })
   name.append(...(area.labels[0]?.cloneNode(true).childNodes ?? []))
   const editor = createElement('div', { className: 'editor', role: 'textbox', ariaMultiLine: 'true' })
   editor.contentEditable = 'true'
@@ -231,21 +230,21 @@ function attachEditor(area) {
     field.hidden = isRich
     name.hidden = !isRich
     editor.hidden = !isRich
-    for (const button of bar.querySelectorAll('button:not(.html)')) button.disabled = !isRich
+    for (const button of bar.querySelectorAll('button:not(.source-tool)')) button.disabled = !isRich
     source.setAttribute('aria-pressed', String(!isRich))
   }
-  for (const [text, key, command, value] of tools)
-    bar.append(toolButton(text, labels[key], () => document.execCommand(command, false, value)))
+  for (const [tool, command, value] of tools)
+    bar.append(toolButton(tool, labels, () => document.execCommand(command, false, value)))
   const status = createElement('small', { role: 'status', className: 'subline' })
   bar.append(
-    toolButton('', labels.link, () => editLink(editor, labels), 'link-tool'),
-    toolButton('', labels.image, () => insertImage(editor, labels, status), 'image-tool'),
+    toolButton('link', labels, () => editLink(editor, labels)),
+    toolButton('image', labels, () => insertImage(editor, labels, status)),
+    toolButton('clear', labels, () => document.execCommand('removeFormat')),
   )
-  const source = toolButton('HTML', labels.source, () => {
+  const source = toolButton('source', labels, () => {
     if (!field.hidden) editor.innerHTML = sanitize(area.value).html
     show(!field.hidden)
   })
-  source.className = 'html'
   bar.append(source)
   field.before(name, bar, status, editor)
   document.execCommand('defaultParagraphSeparator', false, 'p')

@@ -271,6 +271,20 @@ export function untitledSection(content: Content): Html {
   return html`<section class="box">${content}</section>`
 }
 
+/**
+ * Renders a `section` that most people don't need. While it is closed, it shows only its title and `hint`. Open it
+ * if it has an error, which nobody would see otherwise.
+ */
+export function foldedSection(title: string, hint: string, content: Content, isOpen: boolean): Html {
+  return html`<details class="box folded" ${isOpen && 'open'}>
+    <summary>
+      <h2>${title}</h2>
+      <small class="subline">${hint}</small>
+    </summary>
+    ${content}
+  </details>`
+}
+
 /** Renders content that a click on `summary` reveals. */
 export function disclosure(summary: string, content: Content, isOpen = false): Html {
   return html`<details ${isOpen && 'open'}>

@@ -59,7 +59,7 @@
     listForms().filter((form) => {
       const { pathname } = new URL(form.getAttribute('action') ?? '', location.href)
       const hasRefused = listControls(form).some(({ name }) => refused.has(name) || refused.has('*'))
-      return form.dataset.unsaved === 'true' || (hasRefused && pathname === location.pathname)
+      return hasRefused && pathname === location.pathname
     }),
   )
   let isLeaving = false
@@ -69,7 +69,9 @@
   /** @param {HTMLFormElement} form */
   const isEdited = (form) => readInput(form) !== (saved.get(form) ?? readRendered(form))
   /** @param {HTMLFormElement} form */
-  const isUnsaved = (form) => rejectedForms.has(form) || isEdited(form)
+  const wasSentBack = (form) => rejectedForms.has(form) || form.dataset.unsaved === 'true'
+  /** @param {HTMLFormElement} form */
+  const isUnsaved = (form) => wasSentBack(form) || isEdited(form)
 
   const showState = () => {
     document.querySelector('.unsaved-note')?.toggleAttribute('hidden', !listForms().some(isUnsaved))
@@ -131,7 +133,7 @@
       // Ask before this submission discards unsaved input in other forms of the page. If the server had
       // rejected this form, other forms that post to the same URL may be wrongly marked as rejected too. So
       // in that case, only actual edits in the other forms count.
-      const isLost = rejectedForms.has(form) ? isEdited : isUnsaved
+      const isLost = wasSentBack(form) ? isEdited : isUnsaved
       const losesOthers = listForms().some((other) => other !== form && isLost(other))
       if (losesOthers && !confirm(bar?.dataset.unsavedPrompt)) cancel(event)
     },
@@ -170,6 +172,7 @@
   addEventListener('form-saved', ({ detail: form }) => {
     saved.set(form, readInput(form))
     rejectedForms.delete(form)
+    delete form.dataset.unsaved
     showState()
   })
   for (const type of ['input', 'change', 'click', 'dragend', 'pageshow']) addEventListener(type, showState)

@@ -5,7 +5,7 @@ import type { AppContext } from '#http/core/context.ts'
 import { toSentence } from '#http/core/ui/admin-components.ts'
 import { finePrint, hidden } from '#http/core/ui/components.ts'
 import {
-  anchoredSection,
+  type Content,
   datalist,
   field,
   fieldError,
@@ -68,7 +68,7 @@ export function describeAttributeError(attributes: readonly Attribute[]): string
 /**
  * Renders a row of inputs for each attribute, and empty rows. The inputs suggest the names and values in use.
  */
-export function attributeInputs(shop: AppContext, attributes: readonly Attribute[], error?: string): Html {
+export function attributeInputs(shop: AppContext, attributes: readonly Attribute[], error?: string): Content {
   const used = shop.node.search.listUsed('attributes')
   const form = { typed: formatAttributes(attributes) }
   const placeholder = t('e.g. {example}', { example: t('Material') })
@@ -94,14 +94,12 @@ export function attributeInputs(shop: AppContext, attributes: readonly Attribute
       id,
       items.map(({ name }) => name),
     )
-  return anchoredSection(
-    'attributes',
-    t('Attributes'),
+  return [
     finePrint(t('Shoppers see these on the product page. To remove an attribute, delete its values.')),
     fieldError('attributes-error', error),
     rows,
     namesList('attribute-names', used),
     datalist('attribute-values-0', []),
     used.map(({ values }, at) => namesList(`attribute-values-${at + 1}`, values)),
-  )
+  ]
 }

@@ -93,7 +93,8 @@ export const vendorPages = recordPages(vendorRecords, {
         const error = describePositionError(typed) ?? describeAttributeError(attributes)
         return error === undefined ? attributes : new Invalid(error)
       },
-      render: ({ typed, errors }, name) => attributeInputs(shop, readAttributes(typed), errors?.[name]),
+      render: ({ typed, errors }, name) =>
+        section(t('Attributes'), attributeInputs(shop, readAttributes(typed), errors?.[name])),
     }),
   }),
   layout: ({ name, attributes }) => [untitledSection(name), attributes],

@@ -6,9 +6,15 @@ import { itemList, paragraph } from '#http/core/ui/components.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { countryName } from '#http/shop/addresses/countries.ts'
-import { findBackorderDate, describePreorder, findPreorderDate } from '#http/shop/catalog/backorders.ts'
+import {
+  findBackorderDate,
+  describePreorder,
+  formatRelease,
+  findPreorderDate,
+} from '#http/shop/catalog/backorders.ts'
 import { addTax, findAddedRate } from '#http/shop/catalog/shown-prices.ts'
 import { listOffering, listStocking, nameStores } from '#http/shop/catalog/stores.ts'
+import { findRelease } from '#node/shop/catalog/release-date.ts'
 import { getShippingClass, type Variant } from '#node/shop/catalog/variant.ts'
 import { priceVariant } from '#node/shop/currency/prices.ts'
 import { convertDiscount, type Advertised } from '#node/shop/discounts/discount.ts'
@@ -188,12 +194,15 @@ export function listPromises(shop: SharedContext, variant: Variant): Promises {
 }
 
 /**
- * Renders the note for a variant that is a pre-order, on backorder or low in stock. The note never reveals the quantity.
+ * Renders the note for a variant that is not released yet, on backorder or low in stock. The note never reveals the quantity.
  */
 export function stockNote(shop: SharedContext, variant: Variant): Html | '' {
   const { i18n, node, branding } = shop
   if (findPreorderDate(shop, variant))
     return paragraph(describePreorder(i18n, variant.releaseDate!), 'remark')
+  // A variant that is not released yet, and is no pre-order, is sold out.
+  const release = findRelease(variant.releaseDate, node.orders.today)
+  if (release) return paragraph(i18n.t('backorder.release', { day: formatRelease(i18n, release) }), 'remark')
   const date = findBackorderDate(shop, variant)
   if (date !== null) return paragraph(i18n.t('backorder.expected', { day: i18n.day(date) }), 'remark')
   return branding.theme.lowStockNote && node.stock.isLow(variant.id)

@@ -53,7 +53,10 @@ async function receive({ shop, context }: AdminVisit): Promise<Response> {
   const index = Number(context.req.query('index') ?? 0)
   if (!Number.isSafeInteger(index) || index < 0) throw invalidRequest('query: index: not a number')
   const added = await uploadBody(shop, context)
-  const remark = added.acks < added.wanted ? t('This image is not fully replicated yet.') : ''
+  // A cluster can't have more copies than members, so on a single node one copy is complete.
+  const copiesWanted = Math.min(added.wanted, shop.node.cluster.view().members.length)
+  const remark =
+    added.acks < copiesWanted ? t('Saved on fewer servers than usual. The others copy it later.') : ''
   const row = await imageRow({ src: added.src, alt: '' }, index, remark)
   return shop.responses.html(row.toString(), 201)
 }

@@ -25,10 +25,13 @@ export function imageRow({ src, alt, focalPoint }: Image, index: number, remark 
     placeholder: t('Alt text'),
     'aria-label': t('Alt text for image {number}', { number }),
   })
-  const move = (step: number, arrow: string, label: string): Html =>
-    html`<button type="button" class="move secondary outline" value="${step}" aria-label="${label}">
-      ${arrow}
-    </button>`
+  const move = (step: number, icon: string, label: string): Html =>
+    html`<button
+      type="button"
+      class="move icon-button ${icon}"
+      value="${step}"
+      aria-label="${label}"
+    ></button>`
   return html`<li>
     ${productImage(src, '')}
     <div>
@@ -38,11 +41,12 @@ export function imageRow({ src, alt, focalPoint }: Image, index: number, remark 
         <label class="position"
           >${t('Position')} <input type="number" name="${name}.place" value="${number}" min="1" max="250"
         /></label>
-        ${move(-1, '←', t('Move image {number} up', { number }))}
-        ${move(1, '→', t('Move image {number} down', { number }))}
+        ${move(-1, 'back-tool', t('Move image {number} up', { number }))}
+        ${move(1, 'forward-tool', t('Move image {number} down', { number }))}
         <label><input type="checkbox" name="${name}.remove" value="yes" /> ${t('Remove')}</label>
       </div>
-      ${disclosure(t('Focal point'), focalPointPicker(src, `${name}.point`, focalPoint))} ${rowError(remark)}
+      ${disclosure(t('Focal point'), focalPointPicker(src, `${name}.point`, focalPoint))}
+      ${remark && smallText(remark, 'subline')}
     </div>
   </li>`
 }

@@ -1,6 +1,6 @@
 /**
- * The stock section of the product form. It uses the same rows as the stock page. A quantity is saved only if
- * it is still the one that staff saw (compare-and-set), so a sale made in the meantime is never overwritten.
+ * The stock of stored variants in the product form. It uses the same rows as the stock page. A quantity is saved
+ * only if it is still the one that staff saw (compare-and-set), so a sale made in the meantime is never overwritten.
  */
 
 import { html } from 'hono/html'
@@ -9,20 +9,30 @@ import type { AdminVisit } from '#http/core/routes/admin-page.ts'
 import { computeCommandId } from '#http/core/routes/input.ts'
 import { bestEffort } from '#http/core/routes/page.ts'
 import { describeError } from '#http/core/ui/admin-components.ts'
-import { emptyState } from '#http/core/ui/admin-lists.ts'
-import { paragraph, smallText, textLink } from '#http/core/ui/components.ts'
-import { anchoredSection, type FormValues } from '#http/core/ui/forms/fields.ts'
+import { hidden, paragraph, smallText, textLink } from '#http/core/ui/components.ts'
+import { field, inputTag, type FormValues } from '#http/core/ui/forms/fields.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
-import { productSections } from '#http/shop/catalog/slots.ts'
+import { productStock, type StockInputs, type VariantStock } from '#http/shop/catalog/slots.ts'
 import { listVariants, readLevels, readConflicts } from '#http/shop/stock/actions.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
-import { singleVariantTitle } from '#node/shop/catalog/variant.ts'
+import { variantsMax } from '#node/shop/catalog/variant.ts'
+import { canSell, countOnHand, stockChangesMax } from '#node/shop/stock/stock.ts'
 import { rethrowUnexpected } from '#util/errors.ts'
-import { checkRows, readRows, stockTable, toRow, type StockRow, withConflicts } from './rows.ts'
+import type { VariantId } from '#util/ids.ts'
+import {
+  checkRows,
+  formatSeen,
+  isEdited,
+  readRows,
+  stockBadge,
+  toRow,
+  type StockRow,
+  withConflicts,
+} from './rows.ts'
+import { historyHref } from './stocks.ts'
 import { stockHref, timeoutMs } from './summaries.ts'
 
-const variantsShown = 25
 /**
  * A prefix for the names of the stock inputs, because the product form has its own inputs named `quantity`.
  */
@@ -33,66 +43,123 @@ function mayEdit({ staff }: AdminVisit): boolean {
 }
 
 /**
- * Returns the stock rows of a submitted product form with their errors, and the changes that they ask for.
+ * Returns the edited stock rows of a submitted product form with their errors, and the changes that they ask for.
  * @throws `invalid-request`
  */
-function readProductStock(visit: AdminVisit, form: FormValues) {
+function readEdits(visit: AdminVisit, form: FormValues, variants: ReadonlySet<VariantId | null>) {
   const own = Object.entries(mayEdit(visit) ? form : {}).filter(([name]) => name.startsWith(prefix))
   const inputs = Object.fromEntries(own.map(([name, value]) => [name.slice(prefix.length), value]))
-  return checkRows(readRows(visit.shop, inputs).rows, visit.shop.i18n.locale)
+  const edited = readRows(visit.shop, inputs, variantsMax).rows.filter(
+    (row) => variants.has(row.item.variant) && isEdited(row, row.item.level),
+  )
+  const { rows, changes } = checkRows(edited, visit.shop.i18n.locale)
+  const error = t(
+    'One save can change the stock of {max, number} variants. Undo this change, and make it afterward.',
+    {
+      max: stockChangesMax,
+    },
+  )
+  return { rows: rows.map((row, at) => (at < stockChangesMax ? row : { ...row, error })), changes }
 }
 
-/**
- * Renders the stock section for up to `variantsShown` variants of a product. If a submitted form is shown
- * again, `typed` has its rows, which are rendered instead of the current stock.
- */
-async function productStock(visit: AdminVisit, product: Product, typed: readonly StockRow[]): Promise<Html> {
-  const { handle, variants } = product
-  const load = () =>
-    bestEffort(readLevels(visit.shop, listVariants(product).slice(0, variantsShown)), timeoutMs)
-  const rows = typed.length > 0 ? typed : (await load())?.map(toRow)
-  const name = ({ item }: StockRow): string => {
-    const title = variants.find((variant) => variant.id === item.variant)?.title ?? ''
-    return title === '' || title === singleVariantTitle ? product.title : title
+function toVariantStock(row: StockRow, at: number, canWrite: boolean): VariantStock {
+  const { variant, level, committed } = row.item
+  const name = `${prefix}quantity.${at}`
+  const quantity = field(
+    { typed: { [name]: row.quantity }, errors: row.error ? { [name]: row.error } : {} },
+    {
+      name,
+      label: t('Quantity in stock'),
+      isOptional: true,
+      // It has no `inputmode`, because the number pad of an iPhone has no signs.
+      lengthMax: 20,
+      placeholder: t('Not tracked'),
+      attributes: html`class="amount" ${!canWrite && 'disabled'}`,
+    },
+  )
+  const box = (part: string, label: string, checked: boolean): Html =>
+    html`<label class="check">
+      ${inputTag({ type: 'checkbox', name: `${prefix}${part}.${at}`, value: 'on', checked, disabled: !canWrite })}
+      <span>${label}</span>
+    </label>`
+  const onHand = countOnHand(row.item)
+  const figures =
+    onHand !== null &&
+    html`<small class="subline">
+      ${t('Committed')}: ${committed} · ${t('On hand')}: ${onHand} ·
+      ${textLink(historyHref(variant), t('History'))}
+    </small>`
+  return {
+    quantity: html`${hidden(formatSeen(row.item, at, prefix))}${quantity}`,
+    settings: html`${box('tracked', t('Track quantity'), row.isTracked)}
+    ${box('oversell', t('Sell when out of stock'), row.allowsOversell)} ${figures}`,
+    hasSettings: row.allowsOversell,
+    badge: stockBadge(level),
+    isSoldOut: level !== null && !canSell(level),
   }
-  const rest = variants.length - (rows?.length ?? variants.length)
-  const levels =
-    rows === undefined
-      ? emptyState(t('Stock is temporarily unavailable.'))
-      : stockTable(rows, { canWrite: mayEdit(visit), prefix, name })
-  const restText = t('of these and {count, plural, one {# more variant} other {# more variants}}', {
-    count: rest,
+}
+
+/** Renders an edited row whose variant is on another page of the form. */
+function carry({ item, quantity, isTracked, allowsOversell }: StockRow, at: number): Html[] {
+  return hidden({
+    ...formatSeen(item, at, prefix),
+    [`${prefix}quantity.${at}`]: quantity,
+    [`${prefix}tracked.${at}`]: isTracked ? 'on' : '',
+    [`${prefix}oversell.${at}`]: allowsOversell ? 'on' : '',
   })
-  const note = html`${smallText(t('Quantities exclude units that are already ordered. Enter +5 or -2 to add or take off units.'), 'muted')}
-  ${textLink(stockHref(handle), t('Manage stock'))} ${rest > 0 && smallText(restText)}`
-  return anchoredSection('stock', t('Stock'), levels, paragraph(note))
+}
+
+/** Renders the current stock of the `shown` variants, except where staff have `edited` it. */
+async function renderStock(
+  visit: AdminVisit,
+  product: Product,
+  shown: ReadonlySet<VariantId | null>,
+  edited: readonly StockRow[],
+): Promise<StockInputs> {
+  const items = listVariants(product).filter(({ variant }) => shown.has(variant))
+  const current = await bestEffort(readLevels(visit.shop, items), timeoutMs)
+  const byId = new Map([...(current ?? []).map(toRow), ...edited].map((row) => [row.item.variant, row]))
+  const byVariant = new Map<VariantId, VariantStock>()
+  const carried: Html[] = []
+  for (const [at, row] of [...byId.values()].entries())
+    if (shown.has(row.item.variant)) byVariant.set(row.item.variant, toVariantStock(row, at, mayEdit(visit)))
+    else carried.push(...carry(row, at))
+  const hint = current
+    ? t('Quantities exclude units that are already ordered. Enter +5 or -2 to add or take off units.')
+    : t('Stock is temporarily unavailable.')
+  const link = textLink(stockHref(product.handle), t('Manage stock'))
+  return { byVariant, footer: html`${carried}${paragraph(smallText([hint, ' ', link]), 'muted stock-hint')}` }
 }
 
 /**
- * Adds the stock section to the product form. Submitting the same form twice saves its stock changes only
- * once.
+ * Adds the stock to the product form. Submitting the same form twice saves its stock changes only once.
  */
-export const stockSection = productSections.fill({
-  read(visit, form) {
-    const { rows, changes, errorCount } = readProductStock(visit, form)
-    let shownRows: readonly StockRow[] = rows
+export const stockInputs = productStock.fill({
+  read(visit, form, variants) {
+    const { node } = visit.shop
+    const edits = readEdits(visit, form, variants)
+    let rows: readonly StockRow[] = edits.rows
     const save = async () => {
+      // Saving the product may have removed a variant.
+      const changes = edits.changes.filter(({ variant }) => node.catalog.variant(variant) !== null)
       if (changes.length === 0) return null
       try {
-        await visit.shop.node.stock.update(changes, computeCommandId('stock-form', [form['key'], changes]))
-        // If the form is shown again, it has the new stock. Otherwise saving it would apply a `+5` twice.
-        shownRows = []
+        await node.stock.update(changes, computeCommandId('stock-form', [form['key'], changes]))
         return null
       } catch (error) {
         rethrowUnexpected(error)
         const isConflict = error.code === 'precondition-failed'
-        if (isConflict) shownRows = withConflicts(rows, readConflicts(error))
-        if (error.code === 'outcome-unknown' && changes.some(({ delta }) => delta !== undefined))
-          shownRows = []
+        if (isConflict) rows = withConflicts(rows, readConflicts(error))
+        // Show the current stock then. Otherwise saving the form again could apply a `+5` twice.
+        if (error.code === 'outcome-unknown' && changes.some(({ delta }) => delta !== undefined)) rows = []
         const reason = isConflict ? t('Orders also change stock.') : describeError(error)
         return { error, message: `${t('The product was saved, but not its stock.')} ${reason}` }
       }
     }
-    return { errorCount, save, render: (product) => productStock(visit, product, shownRows) }
+    return {
+      listInvalid: () => rows.filter(({ error }) => error).map(({ item }) => item.variant),
+      render: (product, shown) => renderStock(visit, product, shown, rows),
+      save,
+    }
   },
 })

@@ -62,10 +62,14 @@ export function toRow(item: StockItem): StockRow {
  * Returns the rows of a submitted form, and how many of its edits concern variants that were deleted.
  * @throws `invalid-request`
  */
-export function readRows({ node }: AppContext, form: FormValues): { rows: StockRow[]; deletedCount: number } {
+export function readRows(
+  { node }: AppContext,
+  form: FormValues,
+  countMax = rowsMax,
+): { rows: StockRow[]; deletedCount: number } {
   const rows: StockRow[] = []
   let deletedCount = 0
-  for (let at = 0; at < rowsMax && `variant.${at}` in form; at += 1) {
+  for (let at = 0; at < countMax && `variant.${at}` in form; at += 1) {
     const id = variantIdSchema.safeParse(form[`variant.${at}`]).data
     const level = stockLevelSchema.nullable().safeParse(tryParseJson(form[`seen.${at}`] ?? '')).data
     if (id === undefined || level === undefined)
@@ -83,7 +87,8 @@ export function readRows({ node }: AppContext, form: FormValues): { rows: StockR
   return { rows, deletedCount }
 }
 
-function isEdited(
+/** Returns whether a row's inputs differ from the stock that staff saw. */
+export function isEdited(
   { isTracked, quantity, allowsOversell }: Omit<StockRow, 'item'>,
   seen: StockLevel | null,
 ): boolean {
@@ -201,17 +206,22 @@ type TableOptions = {
   readonly canWrite: boolean
   /** A store has only quantities. Tracking and overselling are set in the main stock. */
   readonly store?: StoreId | undefined
-  /** The start of the name of each input. */
-  readonly prefix?: string
-  /** Returns the heading of a row. By default, that is a link to its product. */
-  readonly name?: (row: StockRow) => string
+}
+
+/** Returns the values of the hidden inputs with which a row remembers the stock that staff saw. */
+export function formatSeen({ variant, level, committed }: StockItem, at: number, prefix = '') {
+  return {
+    [`${prefix}variant.${at}`]: variant,
+    [`${prefix}seen.${at}`]: JSON.stringify(level),
+    [`${prefix}committed.${at}`]: level === null ? undefined : committed?.toString(),
+  }
 }
 
 function rowHtml(row: StockRow, at: number, hasFocus: boolean, options: TableOptions): Html {
-  const { canWrite, store, prefix = '' } = options
+  const { canWrite, store } = options
   const { variant, level, committed, sku, handle, title, status } = row.item
   const identify = (name: string, label: string) => ({
-    name: `${prefix}${name}.${at}`,
+    name: `${name}.${at}`,
     'aria-label': `${label}: ${title}`,
     disabled: !canWrite,
   })
@@ -241,20 +251,15 @@ function rowHtml(row: StockRow, at: number, hasFocus: boolean, options: TableOpt
           <td>${checkbox('oversell', t('Sell when out of stock'), row.allowsOversell)}</td>`
       : ''
   const kept = store !== undefined && {
-    [`${prefix}tracked.${at}`]: row.isTracked ? 'on' : '',
-    [`${prefix}oversell.${at}`]: row.allowsOversell ? 'on' : '',
+    [`tracked.${at}`]: row.isTracked ? 'on' : '',
+    [`oversell.${at}`]: row.allowsOversell ? 'on' : '',
   }
-  const showsStatus = status !== 'active' && options.name === undefined
   return html`<tr>
     <th scope="row">
-      ${options.name?.(row) ?? productLink(handle, title)}
-      ${showsStatus && badge(formatProductStatus(status))} ${stockBadge(level)} ${smallText(sku)}
-      ${fieldError(`error-${at}`, row.error)}
+      ${productLink(handle, title)} ${status !== 'active' && badge(formatProductStatus(status))}
+      ${stockBadge(level)} ${smallText(sku)} ${fieldError(`error-${at}`, row.error)}
     </th>
-    <td>
-      ${hidden({ [`${prefix}variant.${at}`]: variant, [`${prefix}seen.${at}`]: JSON.stringify(level), [`${prefix}committed.${at}`]: level === null ? undefined : committed?.toString(), ...kept })}
-      ${quantity}
-    </td>
+    <td>${hidden({ ...formatSeen(row.item, at), ...kept })} ${quantity}</td>
     ${figure(t('Committed'), committed)}
     ${figure(t('On hand'), onHand === null ? undefined : html`${onHand} ${smallText(textLink(historyHref(variant), t('History')))}`)}
     ${settings}

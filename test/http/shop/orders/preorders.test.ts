@@ -54,6 +54,15 @@ test.for(['released', 'sold out'])('a variant that is %s is no pre-order', async
     expect(await get(path)).not.toMatch(/pre-?order/i)
 })
 
+test('a sold-out variant shows its release date, and its form says why it is no pre-order', async () => {
+  const { app, get } = await start('LAMP')
+  const readForm = async () => (await (await AdminClient.at(app)).get('/admin/products/lamp')).text
+  expect(await readForm()).not.toContain('can’t pre-order')
+  await setStock(app.node, 'LAMP', 0)
+  expect(await get('/products/lamp')).toMatch(/Release date: \w+ \d+, 2090/)
+  expect(await readForm()).toContain('can’t pre-order')
+})
+
 test('an order keeps the date that it was promised, through a postponement and an edit', async () => {
   const { app, call, release } = await start('SHIRT-S')
   const { id } = await order(app)

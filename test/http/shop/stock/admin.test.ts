@@ -87,6 +87,6 @@ test('the dashboard names sold-out variants that are for sale, and a product sho
   const { text } = await clerk.get('/admin')
   expect(text.match(/stock\?handle=\w+">[^<]+/g)).toEqual(['stock?handle=shirt">Linen Shirt – S'])
   expect((await clerk.get('/admin/products/shirt')).text).toMatch(
-    /id="stock"[^]*Sold out[^]*value="17"[^]*stock\?handle=shirt/,
+    /id="variants"[^]*Sold out[^]*value="17"[^]*stock\?handle=shirt/,
   )
 })

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { stockedShop } from '#test/fixtures/shop.ts'
+import { asAdmin, fetchFrom, stockedShop } from '#test/fixtures/shop.ts'
 import { AdminClient, placeGuestOrder, readFormFields } from '#test/http/admin-client.ts'
 import type { Handle } from '#util/ids.ts'
 
@@ -51,6 +51,53 @@ test('an edited quantity overwrites a sale only after staff have seen it', async
   expect(text).toMatch(/saved, but not its stock[^]*changed from 8 to 6/)
   expect((await submit({})).status).toBe(303)
   expect(await read()).toEqual(['Lantern', 20])
+})
+
+describe('a product with several pages of variants', () => {
+  async function setUp() {
+    const { app, clerk } = await start()
+    const price = { amount: 100, currency: 'USD' }
+    const variants = Array.from({ length: 130 }, (_, size) => ({ options: { Size: `s${size}` }, price }))
+    const href = '/admin/products/rod'
+    await fetchFrom(app, `/api${href}`, { method: 'PUT', headers: asAdmin, json: { title: 'Rod', variants } })
+    let page = await clerk.get(href)
+    const submit = async (change: { [name: string]: string }) =>
+      (page = await clerk.post(href, { ...readFormFields(page.text, 'product-edit'), ...change }))
+    const list = async () => {
+      const ids = app.node.catalog.product('rod' as Handle)!.variants.map(({ id }) => id)
+      return (await app.node.stock.getLevels(ids)).map(({ level }) => level?.quantity ?? null)
+    }
+    return { submit, list }
+  }
+
+  test('saves the quantities that staff have typed on all pages', async () => {
+    const { submit, list } = await setUp()
+    const fill = (quantity: string) =>
+      Object.fromEntries(Array.from({ length: 30 }, (_, at) => [`stock_quantity.${at}`, quantity]))
+    for (const page of [1, 2, 3, 4]) await submit({ ...fill(String(page)), step: `page.${page + 1}` })
+    expect((await submit({ 'stock_quantity.9': '4' })).status).toBe(303)
+    expect(await list()).toEqual([
+      ...[1, 2, 3, 4].flatMap((n) => Array(30).fill(n)),
+      ...Array(9).fill(null),
+      4,
+    ])
+  })
+
+  test('turns to the page of an invalid quantity', async () => {
+    const { submit } = await setUp()
+    await submit({ 'stock_quantity.3': 'many', step: 'page.2' })
+    const { status, text } = await submit({})
+    expect([status, text]).toEqual([400, expect.stringContaining('Enter a whole number')])
+  })
+
+  test('ignores the quantity of a variant that is removed', async () => {
+    const { submit, list } = await setUp()
+    await submit({ 'stock_quantity.0': 'many', step: 'remove.0.0' })
+    expect(
+      (await submit({ 'stock_quantity.0': '1', 'remove.0': 'yes', 'stock_quantity.1': '2' })).status,
+    ).toBe(303)
+    expect((await list()).slice(0, 2)).toEqual([2, null])
+  })
 })
 
 describe('a variant that the product form creates', () => {

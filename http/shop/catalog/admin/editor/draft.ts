@@ -193,3 +193,8 @@ export function hasScheduledSale({
 }: VariantDraft): boolean {
   return scheduledPrice + scheduledFirstDay + scheduledLastDay !== ''
 }
+
+/** Returns whether the product has no options and one variant, which the form then doesn't present as a variant. */
+export function isSimple({ options, variants }: Draft): boolean {
+  return options.length === 0 && variants.length === 1 && variants[0]!.remove === ''
+}

@@ -1,9 +1,16 @@
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
-import { actionBar, hiddenWithKey, submitButton } from '#http/core/ui/components.ts'
+import { actionBar, hidden, hiddenWithKey, submitButton, valueButton } from '#http/core/ui/components.ts'
 import { plainText } from '#http/core/ui/description/plain-text.ts'
 import { getSlugSpellings, slugify } from '#http/core/ui/format.ts'
-import { untitledSection, type Choice, type Field, richTextHint } from '#http/core/ui/forms/fields.ts'
+import {
+  foldedSection,
+  section,
+  untitledSection,
+  type Choice,
+  type Field,
+  richTextHint,
+} from '#http/core/ui/forms/fields.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { attributeInputs } from '#http/shop/catalog/admin/attribute-inputs.ts'
@@ -12,12 +19,12 @@ import { productHref } from '#http/shop/catalog/paths.ts'
 import { imageSection } from '#http/shop/images/admin/section.ts'
 import { giftCardSetting } from '#node/shop/catalog/gift-cards.ts'
 import type { Handle } from '#util/ids.ts'
-import type { ProductTexts } from './draft.ts'
+import { isSimple, type ProductTexts } from './draft.ts'
 import { draftField, metadataField, type Section, type FormContent } from './inputs.ts'
 import { optionsSection } from './options-section.ts'
 import { selectPage } from './paging.ts'
 import { encodeState } from './submission.ts'
-import { variantsSection } from './variants-section.ts'
+import { priceSection, variantsSection } from './variants-section.ts'
 
 /** The path of the form for a new product. */
 export const newPath = '/admin/new'
@@ -40,8 +47,7 @@ function seoSection(form: Section, handle: Handle | null): Html {
     handle === null
       ? { placeholder: t('Generated from the title') }
       : { placeholder: handle, hint: t('If you change it, the old URL redirects to the new one.') }
-  return html`<section class="box" id="seo" data-spellings="${JSON.stringify(getSlugSpellings(locale))}">
-    <h2>${t('Search engine listing')}</h2>
+  const content = html`<div id="seo" data-spellings="${JSON.stringify(getSlugSpellings(locale))}">
     <div class="search-result">
       <small class="truncated"
         >${form.shop.publicUrl}/products/<span data-shows="handle">${slug}</span></small
@@ -52,7 +58,22 @@ function seoSection(form: Section, handle: Handle | null): Html {
     ${text(form, 'seoTitle', t('SEO title'), { hint: titleHint })}
     ${text(form, 'seoDescription', t('SEO description'), { rows: 3, hint: descriptionHint })}
     ${text(form, 'handle', t('URL handle'), handleOptions)}
-  </section>`
+  </div>`
+  const hasNewHandle = form.draft.texts.handle !== form.source.stored.texts.handle
+  const hasError = ['seoTitle', 'seoDescription', 'handle'].some((name) => name in form.errors)
+  const isOpen = seoTitle + seoDescription !== '' || hasNewHandle || hasError
+  return foldedSection(t('Search engine listing'), t('Title, description and URL'), content, isOpen)
+}
+
+function attributesSection({ shop, draft: { attributes }, errors }: Section): Html {
+  const inputs = attributeInputs(shop, attributes, errors['attributes'])
+  const isOpen = attributes.length > 0 || 'attributes' in errors
+  return foldedSection(t('Attributes'), t('Details such as the material'), inputs, isOpen)
+}
+
+function metadataSection({ draft: { texts }, errors }: Section): Html {
+  const input = metadataField(errors, 'metadata', t('Keys and values'), texts.metadata)
+  return foldedSection(t('Metadata'), t('Data for other programs'), input, 'metadata' in errors)
 }
 
 function organizationSection(form: Section): Html {
@@ -64,8 +85,7 @@ function organizationSection(form: Section): Html {
     form.draft.texts.isGiftCard === 'true' ||
     form.shop.node.settings.read(giftCardSetting).value.isMultiPurpose
   const categories = form.shop.node.search.categories().map((category) => category.name)
-  return untitledSection([
-    text(form, 'status', t('Status'), { choices: listStatusChoices() }),
+  return section(t('Organization'), [
     offersGiftCards ? text(form, 'isGiftCard', t('Kind'), { choices: kinds }) : '',
     text(form, 'category', t('Category'), { lengthMax: 255, suggestions: categories }),
     text(form, 'vendor', t('Vendor'), { lengthMax: 255 }),
@@ -74,8 +94,9 @@ function organizationSection(form: Section): Html {
 }
 
 /**
- * Renders the form of the product `handle`, or of a new product. `sections` are extra form sections that
- * other features contribute.
+ * Renders the form of the product `handle`, or of a new product. Other features contribute `sections`.
+ *
+ * An editing step changes only what is in `#variant-editor`, which steps.js replaces without a reload.
  */
 export function productForm(
   shop: AppContext,
@@ -91,6 +112,7 @@ export function productForm(
     summary: '',
     unapplied: {},
     hidesCosts: false,
+    stock: { byVariant: new Map(), footer: html`` },
     ...content,
     ...page,
     shop,
@@ -107,6 +129,14 @@ export function productForm(
   >
     ${t('Preview')}
   </button>`
+  // A new product gets its status from the button. Enter presses the first button, so it never publishes.
+  const saveButtons =
+    handle === null
+      ? [
+          valueButton('status', 'draft', t('Save as draft'), 'secondary outline'),
+          valueButton('status', 'active', t('Publish')),
+        ]
+      : submitButton(t('Save'))
   const state = encodeState(draft, source.stored)
   const isUnsaved = canWrite && given !== source.stored
   return html`<form
@@ -117,17 +147,21 @@ export function productForm(
     data-use-image="${t('Use {name}', { name: '{name}' })}"
     data-image-name="${t('Image {number}', { number: '{number}' })}"
   >
-    ${hiddenWithKey({ baseVersion: source.version?.toString(), from: source.copyOf ?? '', state })}
-    ${actionBar(submitButton(t('Save')), previewButton)}
+    ${hiddenWithKey({ baseVersion: source.version?.toString(), from: source.copyOf ?? '' })}
+    ${actionBar(saveButtons, previewButton)}
     <div class="columns">
       <div>
-        ${untitledSection([text(form, 'title', t('Title'), { isOptional: false, lengthMax: 500 }), text(form, 'description', t('Description'), { rows: 8, isRich: true, hint: t(richTextHint) })])}
-        ${imageSection(draft.images, errors['images'])} ${variantsSection(form)} ${sections}
-        ${optionsSection(form)} ${attributeInputs(shop, draft.attributes, errors['attributes'])}
+        ${untitledSection([text(form, 'title', t('Title'), { isOptional: false, lengthMax: 500 }), text(form, 'description', t('Description'), { rows: 6, isRich: true, hint: t(richTextHint) })])}
+        ${imageSection(draft.images, errors['images'])}
+        <div id="variant-editor" ${canWrite && 'data-editable'}>
+          ${hidden({ state })}
+          ${isSimple(draft) ? [priceSection(form), optionsSection(form)] : [optionsSection(form), variantsSection(form)]}
+        </div>
+        ${attributesSection(form)}
       </div>
       <div>
-        ${organizationSection(form)} ${seoSection(form, handle)}
-        ${untitledSection(metadataField(errors, 'metadata', draft.texts.metadata))}
+        ${handle !== null && untitledSection(text(form, 'status', t('Status'), { choices: listStatusChoices() }))}
+        ${organizationSection(form)} ${sections} ${seoSection(form, handle)} ${metadataSection(form)}
       </div>
     </div>
   </form>`

@@ -2,9 +2,10 @@
 
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
-import { type Errors, type Field, disclosure, field, type FormValues } from '#http/core/ui/forms/fields.ts'
+import { type Errors, type Field, field, type FormValues } from '#http/core/ui/forms/fields.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
+import type { StockInputs } from '#http/shop/catalog/slots.ts'
 import type { Draft } from './draft.ts'
 import type { Source } from './editing.ts'
 import type { VariantPage } from './paging.ts'
@@ -26,6 +27,8 @@ export type FormContent = {
   readonly canWrite?: boolean
   /** True for staff who may not see costs. */
   readonly hidesCosts?: boolean
+  /** The stock of the stored variants on this page. */
+  readonly stock?: StockInputs
 }
 
 /** What each section of the form is rendered from. `action` is the URL that the form is sent to. */
@@ -48,27 +51,22 @@ export function draftField(
 
 /**
  * Renders a button that submits the form to perform an editing `step` without saving, such as moving an
- * option (see `applySteps`). `target` is the form's URL, with the fragment of the section to scroll to.
+ * option (see `applySteps`). `target` is the form's URL, with the fragment of the section to scroll to. With an
+ * `icon`, `text` is the button's tooltip.
  */
-export function stepButton(target: string, step: string, text: string, label?: string): Html {
-  const name = label && html`aria-label="${label}" title="${label}"`
-  return html`<button
-    class="secondary outline"
-    formnovalidate
-    name="step"
-    value="${step}"
-    formaction="${target}"
-    ${name}
-  >
-    ${text}
+export function stepButton(target: string, step: string, text: string, icon?: string): Html {
+  const look = icon
+    ? html`class="icon-button ${icon}" aria-label="${text}" title="${text}"`
+    : html`class="secondary outline"`
+  return html`<button ${look} formnovalidate name="step" value="${step}" formaction="${target}">
+    ${!icon && text}
   </button>`
 }
 
-/** Renders the input of metadata, closed unless it has an error. */
-export function metadataField(errors: Errors, name: string, value: string): Html {
+/** Renders the input of metadata. */
+export function metadataField(errors: Errors, name: string, label: string, value: string): Html {
   const hint = t('One per line, such as “erp_id: 4711”. Customers don’t see them.')
-  const input = draftField(errors, name, t('Keys and values'), value, { rows: 3, hint })
-  return disclosure(t('Metadata'), input, name in errors)
+  return draftField(errors, name, label, value, { rows: 3, hint })
 }
 
 /** Renders a row of `stepButton`s. */

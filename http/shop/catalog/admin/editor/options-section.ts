@@ -1,5 +1,5 @@
 import { html } from 'hono/html'
-import { finePrint, itemList, smallText } from '#http/core/ui/components.ts'
+import { itemList, paragraph, smallText } from '#http/core/ui/components.ts'
 import { anchoredSection, datalist, disclosure } from '#http/core/ui/forms/fields.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
@@ -19,8 +19,8 @@ function valuesHtml({ errors, action, rows }: Section, { name, values }: OptionD
     const path = `${column}.${index}`
     return [
       draftField(errors, `choice.${path}`, t('{name} value {number}', { name, number: index + 1 }), text),
-      index === 0 ? '' : stepButton(target, `up.${path}`, '←', t('Move {value} forward', { value })),
-      stepButton(target, `remove.${path}`, '×', t('Remove {value} and its variants', { value })),
+      index === 0 ? '' : stepButton(target, `up.${path}`, t('Move {value} forward', { value }), 'back-tool'),
+      stepButton(target, `remove.${path}`, t('Remove {value} and its variants', { value }), 'remove-tool'),
     ]
   })
   const known = shown.map(([, { value }]) => value)
@@ -41,8 +41,8 @@ function optionHtml(section: Section, option: OptionDraft, column: number): Html
     column === 0 ? [t('option|Size'), 'S, M, L'] : [t('Color'), t('Red, Blue')]
   const example = (text: string) => ({ placeholder: isSpare ? t('e.g. {example}', { example: text }) : '' })
   const buttons = [
-    column > 0 && stepButton(target, `up.${column}`, '↑', t('Move {name} up', { name })),
-    stepButton(target, `remove.${column}`, '×', t('Remove the option {name}', { name })),
+    column > 0 && stepButton(target, `up.${column}`, t('Move {name} up', { name }), 'up-tool'),
+    stepButton(target, `remove.${column}`, t('Remove the option {name}', { name }), 'remove-tool'),
   ]
   const valuesLabel = values.length === 0 ? t('Values, separated by commas') : t('Add values')
   return html`<fieldset
@@ -68,7 +68,7 @@ export function optionsSection(section: Section): Html {
   return anchoredSection(
     'options',
     t('Options'),
-    finePrint(help),
+    paragraph(smallText(help), 'muted'),
     options.map((option, column) => optionHtml(section, option, column)),
     options.length < optionsMax && another,
     stepButtons(stepButton(`${section.action}#variants`, 'update', t('Update variants'))),

@@ -4,7 +4,6 @@
  */
 
 import { setImmediate } from 'node:timers/promises'
-import { sumBy } from 'es-toolkit/math'
 import { html } from 'hono/html'
 import { hasPermission } from '#http/core/auth/roles.ts'
 import type { AppContext } from '#http/core/context.ts'
@@ -40,7 +39,7 @@ import { productHistory } from '#http/shop/catalog/admin/history.ts'
 import { formatProductStatus } from '#http/shop/catalog/admin/status.ts'
 import { productHref, productPath } from '#http/shop/catalog/paths.ts'
 import { pathHandle } from '#http/shop/catalog/schemas.ts'
-import { productCopies, productSections, type ProductSection } from '#http/shop/catalog/slots.ts'
+import { productCopies, productSections, productStock, type StockEdits } from '#http/shop/catalog/slots.ts'
 import { productPage } from '#http/shop/catalog/storefront/product-page.ts'
 import { imageFormLimits } from '#http/shop/images/uploads.ts'
 import { diffProducts } from '#node/shop/catalog/diff.ts'
@@ -61,7 +60,7 @@ import {
 } from './editing.ts'
 import { newPath, productForm } from './form.ts'
 import type { FormContent } from './inputs.ts'
-import { showErrors } from './paging.ts'
+import { selectPage, showErrors, showInvalid } from './paging.ts'
 import { applyPatch } from './patch.ts'
 
 /** The script of the product form. */
@@ -69,6 +68,7 @@ export const productFormScript = defineAsset(
   'product-form.js',
   import.meta.resolve('../../../images/admin/images.js'),
   import.meta.resolve('./product-form.js'),
+  import.meta.resolve('./steps.js'),
 )
 
 const scripts = [productFormScript]
@@ -95,11 +95,11 @@ async function deleteForm(shop: AppContext, { handle, title, catalogVersion }: P
 type FormState = FormContent & {
   readonly message?: Html | string | null
   readonly status?: number
-  readonly sections?: readonly ProductSection[]
+  readonly stockEdits?: StockEdits | undefined
 }
 
-function readSections(visit: AdminVisit, form: FormValues): ProductSection[] {
-  return productSections.list(visit.shop).map(({ read }) => read(visit, form))
+function readStockEdits(visit: AdminVisit, form: FormValues, { variants }: Draft): StockEdits | undefined {
+  return productStock.list(visit.shop)[0]?.read(visit, form, new Set(variants.map(({ id }) => id)))
 }
 
 function savedHref(handle: Handle): string {
@@ -110,8 +110,17 @@ async function editView(visit: AdminVisit, product: Product, state: FormState, i
   const { shop } = visit
   const { handle, title, status, catalogVersion, updatedAt } = product
   const link = status === 'active' && textLink(productPath(handle), t('View in shop'))
-  const [sections, history] = await Promise.all([
-    Promise.all((state.sections ?? readSections(visit, {})).map(({ render }) => render(product))),
+  const {
+    source,
+    draft: given = source.stored,
+    errors = {},
+    stockEdits = readStockEdits(visit, {}, given),
+  } = state
+  const isRefused = state.status !== undefined && !hasErrors(errors)
+  const draft = isRefused ? showInvalid(given, stockEdits?.listInvalid() ?? []) : given
+  const [stock, sections, history] = await Promise.all([
+    stockEdits?.render(product, new Set(selectPage(draft).rows.map(([, { id }]) => id))),
+    Promise.all(productSections.list(shop).map(({ render }) => render(visit, product))),
     productHistory(visit, handle, catalogVersion),
   ])
   const actions = toolbar(
@@ -122,7 +131,7 @@ async function editView(visit: AdminVisit, product: Product, state: FormState, i
   const body = html`${backToList()}
   ${pageHead(html`${title} ${badge(formatProductStatus(status), status)}`, actions)}
   ${isSaved && notice(t('Saved.'))} ${alert(state.message ?? null)}
-  ${productForm(shop, handle, state, sections)} ${history}`
+  ${productForm(shop, handle, { ...state, draft, ...(stock && { stock }) }, sections)} ${history}`
   return { title, body, scripts, status: state.status ?? 200 }
 }
 
@@ -195,11 +204,11 @@ async function saveProduct(visit: AdminVisit): Promise<Response | View> {
   const { shop } = visit
   let handle = pathHandle(visit.context)
   const editing = await readEditing(visit, handle)
-  const sections = readSections(visit, editing.form)
-  const otherErrorCount = sumBy(sections, (section) => section.errorCount)
+  const stockEdits = readStockEdits(visit, editing.form, editing.draft)
+  const otherErrorCount = stockEdits?.listInvalid().length ?? 0
   const show = async (state: FormState) => {
     await setImmediate()
-    return await editView(visit, requireProduct(shop, handle), { sections, ...state })
+    return await editView(visit, requireProduct(shop, handle), { stockEdits, ...state })
   }
   const review = toReviewState(editing)
   if (review !== null) return await show(review)
@@ -226,14 +235,12 @@ async function saveProduct(visit: AdminVisit): Promise<Response | View> {
     return await show(toConflictState(shop, editing.draft, requireProduct(shop, handle), own))
   }
   handle = handles.handle
-  const failures = (await Promise.all(sections.map((section) => section.save()))).filter(
-    (failure) => failure !== null,
-  )
-  if (failures[0] === undefined) return seeOther(shop, savedHref(handle))
+  const failure = await stockEdits?.save()
+  if (!failure) return seeOther(shop, savedHref(handle))
   return await show({
     source: toSource(shop, requireProduct(shop, handle)),
-    message: failures.map((failure) => failure.message).join(' '),
-    status: problemKinds[failures[0].error.code].status,
+    message: failure.message,
+    status: problemKinds[failure.error.code].status,
   })
 }
 
@@ -246,8 +253,10 @@ async function createProduct(visit: AdminVisit): Promise<Response | View> {
   const handle = handleSchema.safeParse(texts.handle || slugify(texts.title, shop.branding.brand.locale)).data
   const read = validateEditing(shop, editing)
   if ('errors' in read || !handle) {
+    // Without a title there is no handle either, and the title's error says enough.
+    const isWrong = !handle && texts.title + texts.handle !== ''
     const errors = {
-      ...(!handle && { handle: t('Use letters, numbers and hyphens, such as linen-shirt.') }),
+      ...(isWrong && { handle: t('Use letters, numbers and hyphens, such as linen-shirt.') }),
       ...('errors' in read && read.errors),
     }
     return newView(shop, toInvalidState(editing, errors))

@@ -1,13 +1,14 @@
 /** Selects the variants that the product form shows. */
 
 import type { Errors } from '#http/core/ui/forms/fields.ts'
+import type { VariantId } from '#util/ids.ts'
 import type { Draft, VariantDraft } from './draft.ts'
 
 /**
- * The most variants on one page of the form. With about 23 inputs for each, they have fewer than 1,000. This
- * keeps the page small. The server limits the size of a form, but not the number of its inputs.
+ * The most variants on one page of the form. With about 28 inputs for each, they have fewer than 1,000.
+ * This keeps the page small.
  */
-export const pageLength = 40
+export const pageLength = 30
 
 /**
  * A variant with its index in `draft.variants`. The names of the variant's inputs end in that index, as in
@@ -68,4 +69,12 @@ export function showErrors(draft: Draft, errors: Errors): Draft {
   const shown = new Set(selectPage(draft).rows.map(([index]) => index))
   const [first] = indexes
   return first === undefined || indexes.some((index) => shown.has(index)) ? draft : showVariant(draft, first)
+}
+
+/** Like `showErrors`, for the ids of the variants that have an error. */
+export function showInvalid(draft: Draft, ids: readonly VariantId[]): Draft {
+  const invalid = new Set<VariantId | null>(ids)
+  const first = draft.variants.findIndex(({ id }) => invalid.has(id))
+  const isShown = first === -1 || selectPage(draft).rows.some(([, { id }]) => invalid.has(id))
+  return isShown ? draft : showVariant(draft, first)
 }

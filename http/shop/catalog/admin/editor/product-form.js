@@ -1,4 +1,4 @@
-/** Progressive enhancement for the product form: live previews, and the Enter key. */
+/** Progressive enhancement for the product form: live previews of images and of the search engine listing. */
 
 /**
  * @typedef {FormWith<'title' | 'description' | 'seoTitle' | 'seoDescription'>} Fields
@@ -35,7 +35,7 @@ function showImage(select) {
  */
 function showImagePicker(details) {
   const select = details.querySelector(imageInputs)
-  if (select === null) return
+  if (select === null || !details.matches('#variants details')) return
   details.querySelector('.image-picker')?.remove()
   const picker = document.createElement('div')
   picker.className = 'image-picker'
@@ -54,7 +54,7 @@ function showImagePicker(details) {
     })
     picker.append(button)
   }
-  details.querySelector('.variant-fields')?.after(picker)
+  details.querySelector('textarea')?.parentElement?.before(picker)
 }
 
 form.addEventListener(
@@ -100,19 +100,10 @@ function showSearchResult() {
 }
 
 form.addEventListener('input', ({ target }) => {
-  if (target.closest('#options, #variants') === null) showSearchResult()
+  if (target.closest('#variant-editor') === null) showSearchResult()
   if (!target.matches(imageInputs)) return
   const select = /** @type {HTMLSelectElement} */ (target)
   showImage(select)
   for (const button of target.closest('details')?.querySelectorAll('.image-picker button') ?? [])
     button.ariaPressed = String(button.value === select.value)
-})
-
-// In the option and variant filter inputs, make Enter press that section's update button. By default it would
-// press "Save".
-form.addEventListener('keydown', (event) => {
-  const group = event.target.closest('#options, .variant-tools')
-  if (event.key !== 'Enter' || event.isComposing || event.target.tagName !== 'INPUT' || group === null) return
-  event.preventDefault()
-  group.querySelector('[value=update]')?.click()
 })

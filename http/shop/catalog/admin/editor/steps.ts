@@ -80,6 +80,17 @@ function findPositionErrors(form: FormValues): Errors {
   })
 }
 
+/**
+ * Returns whether the form has one unsaved variant, without a stock or a code. The variants that options make of it
+ * are then all alike, so there is nothing to review. With a stock of 5, all but the first would be sold out.
+ */
+function isBare({ variants }: Draft): boolean {
+  return (
+    variants.length === 1 &&
+    variants.every(({ id, stock, sku, barcode }) => id === null && stock + sku + barcode === '')
+  )
+}
+
 function describeCounts(added: number, removed: number, changed: number): string {
   const sentences = [
     added !== 0 && t('{added, plural, one {# variant} other {# variants}} added.', { added }),
@@ -92,7 +103,7 @@ function describeCounts(added: number, removed: number, changed: number): string
 /**
  * Applies a submitted form's pending edits: option edits, "Edit all variants", the filter, and the pressed
  * button. If these add, remove or change any variant, the form is shown again for review instead of being
- * saved, even if staff pressed "Save".
+ * saved, even if staff pressed "Save". The first options of a new product need no review (`isBare`).
  */
 export function applySteps(submitted: Draft, form: FormValues, currency: AmountFormat): StepResult {
   const { step = '' } = form
@@ -119,5 +130,10 @@ export function applySteps(submitted: Draft, form: FormValues, currency: AmountF
     edited.removedCount,
     changed === null ? 0 : findMatchingRows(submitted).length,
   )
-  return { draft, errors: {}, summary, needsReview: step !== '' || summary !== '' || isFiltered }
+  return {
+    draft,
+    errors: {},
+    summary,
+    needsReview: step !== '' || (summary !== '' && !isBare(submitted)) || isFiltered,
+  }
 }

@@ -184,7 +184,6 @@ test('validation errors appear in the form, with the input preserved', async () 
 test('a new product is rejected if its handle is invalid or already in use', async () => {
   const { get, post, product } = await setUp()
   const fields = readFormFields((await get('/admin/new')).text)
-  expect(fields['status']).toBe('draft')
   const filled = { ...fields, title: 'Vase', 'sku.0': 'VASE', 'price.0': '12.50' }
   expect((await post('/admin/new', { ...filled, handle: 'Not A Handle!' })).status).toBe(400)
   const taken = await post('/admin/new', { ...filled, handle: 'lamp' })
@@ -264,6 +263,33 @@ test('a new product gets its handle from the title, and can generate variants fr
   )
   expect((await product('elan-mug'))['options']).toEqual([{ name: 'Size', values: ['S', 'L'] }])
 })
+
+test('a new product’s first options are saved at once, unless its stock would go to only one variant', async () => {
+  const { post, product } = await setUp()
+  const typed = { title: 'Cap', status: 'active', 'option.0': 'Size', 'values.0': 'S, L', 'price.0': '5' }
+  expect((await post('/admin/new', { ...typed, 'stock.0': '5' })).text).toContain('1 variant added')
+  expect((await post('/admin/new', typed)).status).toBe(303)
+  expect(await product('cap')).toMatchObject({ status: 'active', variants: [{ title: 'S' }, { title: 'L' }] })
+})
+
+test.each(['cost.0', 'barcode.0', 'weightGrams.0', 'quantity.0', 'releaseDate.0', 'handle', 'metadata'])(
+  'the section that hides %s opens if that field has an error',
+  async (name) => {
+    const { post } = await setUp()
+    const { status, text } = await post('/admin/new', {
+      title: 'Cap',
+      'price.0': '5',
+      [name]: '?'.repeat(300),
+    })
+    expect(status).toBe(400)
+    expect(
+      text
+        .slice(0, text.indexOf(`name="${name}"`))
+        .match(/<details[^>]*>/g)
+        ?.at(-1),
+    ).toContain('open')
+  },
+)
 
 test('the preview renders the storefront page and saves nothing', async () => {
   const { app, get, post } = await setUp()

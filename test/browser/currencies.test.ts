@@ -96,7 +96,7 @@ test(
     const lastHead = (await plain.locator('th:has-text("Buchhaltung")').boundingBox())!
     expect(lastHead.x + lastHead.width).toBeLessThanOrEqual(346)
     await plain.goto('/admin/currencies/new')
-    await fillIn(plain, 'main', { code: 'SEK', rate: '11,5', step: '1' })
+    await fillIn(plain, 'main', { code: 'SEK', rate: '11,5', ending: '100-0' })
     const [preview] = await Promise.all([
       plain.context().waitForEvent('page'),
       plain.getByRole('button', { name: 'Vorschau anzeigen' }).click(),
@@ -105,6 +105,12 @@ test(
 
     const page = await newPage(browser, { ...phone, locale: 'en' })
     await logInToAdmin(page)
+    await page.goto('/admin/currencies/new')
+    await fillIn(page, 'main', { code: 'JPY', rate: '160.1' })
+    await page.waitForSelector('#prices:has-text("1,922")')
+    await expect.poll(() => page.inputValue('[name=ending]')).toBe('none')
+    await page.getByRole('button', { name: 'Save' }).click()
+    await page.waitForURL(/done=/)
     await page.goto('/admin/orders/new')
     await page.fill('.draft [name=q]', 'jacket')
     await page.click('[aria-label="Add jacket"]')

@@ -10,8 +10,9 @@ import { readForm } from '#http/core/routes/page.ts'
 import { addLink, listTable, headedView } from '#http/core/ui/admin-lists.ts'
 import { paragraph, smallText, textLink } from '#http/core/ui/components.ts'
 import { editPages, toRecordPaths, type Edit } from '#http/core/ui/forms/editor.ts'
-import { pair, section } from '#http/core/ui/forms/fields.ts'
+import { foldedSection, pair, section } from '#http/core/ui/forms/fields.ts'
 import { doneNotice } from '#http/core/ui/forms/form-page.ts'
+import { type Input, listInputs } from '#http/core/ui/forms/input.ts'
 import type { InputTypes } from '#http/core/ui/forms/inputs.ts'
 import { formatDecimal } from '#http/core/ui/forms/numbers.ts'
 import { getAdminLanguage, msg, nameLanguage, t } from '#http/core/ui/i18n/admin.ts'
@@ -23,7 +24,7 @@ import type { FurtherCurrency } from '#node/shop/currency/further.ts'
 import { describeChange } from '#util/audit.ts'
 import { isoCurrencyCodes } from '#util/currencies.ts'
 import { dayMs } from '#util/durations.ts'
-import { createRuleInputs, previewHtml, rateInput } from './rule-form.ts'
+import { endingInput, previewHtml, rateInput } from './rule-form.ts'
 
 const path = '/admin/currencies'
 /** The dashboard asks for a rate that is older than this. */
@@ -63,18 +64,46 @@ function listView(visit: AdminVisit): View {
   )
 }
 
+/** Puts a group of inputs into a section that is closed unless one of them has a value or an error. */
+function fold<Value>(group: Input<Value>, title: string, hint: string): Input<Value> {
+  const { parts = {} } = group.definition
+  return group.with({
+    render(form, name) {
+      const isOpen = listInputs(parts).some((part) => form.typed[part.name] || form.errors?.[part.name])
+      return foldedSection(title, hint, group.definition.render(form, name), isOpen)
+    },
+  })
+}
+
+/** The attributes of the list of currencies. Choosing a currency replaces the list of its endings. */
+const updatesEndings = html`hx-post="${path}/preview?part=ending" hx-trigger="change" hx-sync="this:replace"
+hx-target=".field-ending" hx-select=".field-ending" hx-swap="outerHTML"`
+
 function createInputs(input: InputTypes, { shop, staff, stored }: Edit<{ value: FurtherCurrency } | null>) {
   const { currency } = shop.node
   const own = currency.get()
   const codes = isoCurrencyCodes.filter((code) => code !== own.code)
   const locales = [...listLanguages(shop).map(({ i18n }) => i18n.locale), ...(stored?.value.languages ?? [])]
+  const languages = input
+    .group(Object.fromEntries(locales.map((locale) => [locale, input.checkbox(nameLanguage(locale))])))
+    .convert<string[]>(
+      (checked) => Object.keys(checked).filter((locale) => checked[locale]),
+      (chosen) => Object.fromEntries(chosen.map((key) => [key, true])),
+    )
+  const bookHint = t('For invoices and reports. If empty, it is the rate for prices.')
+  const accountHint = t(
+    'Bank transfer is offered only with an account for this currency, which only an owner can change.',
+  )
   return {
     code: stored
       ? input.hidden().refine(() => stored.value.code)
-      : input.select(t('Currency'), [['', ''], ...codes.map((code) => [code, nameCurrency(code)] as const)]),
+      : input.select(t('Currency'), [['', ''], ...codes.map((code) => [code, nameCurrency(code)] as const)], {
+          attributes: updatesEndings,
+        }),
     isEnabled: input.checkbox(t('Shoppers can order in this currency')),
-    ...createRuleInputs(input, shop, stored?.value.digits),
-    bookRate: rateInput(input, shop, t('Rate for the books')),
+    rate: rateInput(input, shop, t('Rate for prices')),
+    bookRate: rateInput(input, shop, t('Rate for the books'), bookHint).default(''),
+    ending: endingInput(shop, stored?.value),
     // Ask for a confirmation only after a rate has been refused, so that nobody gives it out of habit.
     confirmation: input.group(
       { isConfirmed: input.checkbox(t('I have checked both rates, and they are right')) },
@@ -82,34 +111,41 @@ function createInputs(input: InputTypes, { shop, staff, stored }: Edit<{ value: 
         (errors['rate'] ?? errors['bookRate'] ?? typed['isConfirmed']) ? isConfirmed : '',
     ),
     preview: input.group({}, (_, { typed }) => previewHtml(shop, typed)),
-    languages: input
-      .group(Object.fromEntries(locales.map((locale) => [locale, input.checkbox(nameLanguage(locale))])))
-      .convert<string[]>(
-        (checked) => Object.keys(checked).filter((locale) => checked[locale]),
-        (languages) => Object.fromEntries(languages.map((key) => [key, true])),
-      ),
-    account: hasPermission(staff, 'system') ? accountInput(input).default(undefined) : input.fixed(undefined),
+    languages: fold(languages, t('Languages'), t('Shoppers in these languages see this currency first.')),
+    account: hasPermission(staff, 'system')
+      ? fold(accountInput(input).default(undefined), t('Bank transfer'), accountHint)
+      : input.fixed(undefined).with({ render: () => section(t('Bank transfer'), '', accountHint) }),
   }
 }
 
 /** The pages of the further currencies. Only an owner with a fresh login can change a bank account. */
 export const currencyPages = [
   adminPage('settings:read').get(path, listView),
-  adminPage('settings:read').post(`${path}/preview`, async ({ shop, context }) => ({
-    title: t('Preview'),
-    body: previewHtml(shop, await readForm(context)),
-  })),
+  adminPage('settings:read').post(`${path}/preview`, async ({ shop, context }) => {
+    const typed = await readForm(context)
+    const isEnding = context.req.query('part') === 'ending'
+    const body = isEnding
+      ? endingInput(shop).definition.render({ typed }, 'ending')
+      : previewHtml(shop, typed)
+    return { title: t('Preview'), body: html`${body}` }
+  }),
   ...editPages({
     route: { ...toRecordPaths(path, 'code'), read: 'settings:read', write: 'settings:write' },
     noun: msg('currency'),
     load({ shop, context }) {
       const value = shop.node.currency.findFurther(context.req.param('code')!)
-      return value && { value, revision: value.revision }
+      return (
+        value && {
+          value: { ...value, ending: { step: value.step, less: value.less } },
+          revision: value.revision,
+        }
+      )
     },
     initial: () => ({ value: { isEnabled: true } }),
     inputs: createInputs,
-    async save({ confirmation, preview: _preview, account: typed, ...fields }, submit) {
+    async save({ confirmation, preview: _preview, account: typed, ending, bookRate, ...others }, submit) {
       const { shop, stored, revision } = submit
+      const fields = { ...others, ...ending, bookRate: bookRate || others.rate }
       const before = stored?.value.account ?? null
       const account = typed === undefined ? null : prepareAccount(typed)
       const isNew = hasPermission(submit.staff, 'system') && !isDeepStrictEqual(account, before)
@@ -132,10 +168,10 @@ export const currencyPages = [
         >
           ${section(t('Prices'), [
             fields.code,
-            fields.isEnabled,
-            pair(fields.rate, fields.bookRate),
+            pair(fields.rate, fields.ending),
+            pair(fields.bookRate),
             fields.confirmation,
-            pair(fields.step, fields.less),
+            fields.isEnabled,
             fields.preview,
             html`<noscript
               ><button
@@ -149,14 +185,7 @@ export const currencyPages = [
             >`,
           ])}
         </div>
-        ${section(t('Languages'), fields.languages, t('Shoppers in these languages see this currency first.'))}
-        ${section(
-          t('Bank transfer'),
-          fields.account,
-          t(
-            'Bank transfer is offered only with an account for this currency, which only an owner can change.',
-          ),
-        )}`,
+        ${fields.languages} ${fields.account}`,
     }),
   }),
 ]

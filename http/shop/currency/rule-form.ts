@@ -3,37 +3,32 @@
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import { paragraph, table } from '#http/core/ui/components.ts'
-import type { FormValues } from '#http/core/ui/forms/fields.ts'
-import { Invalid, parseInputs } from '#http/core/ui/forms/input.ts'
+import { field, type FormValues } from '#http/core/ui/forms/fields.ts'
+import { Input, Invalid } from '#http/core/ui/forms/input.ts'
 import { createInputs, type InputTypes } from '#http/core/ui/forms/inputs.ts'
-import {
-  describeRefusal,
-  formatAmount,
-  formatDecimal,
-  readTypedAmount,
-  toWritten,
-} from '#http/core/ui/forms/numbers.ts'
+import { describeRefusal, formatDecimal, toWritten } from '#http/core/ui/forms/numbers.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { isRefusal } from '#http/core/values/numbers.ts'
 import { readExchangeRate } from '#http/core/values/rates.ts'
 import { addTax, findAddedRate } from '#http/shop/catalog/shown-prices.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
-import {
-  priceStepMax,
-  rateSchema,
-  sellingCurrencySchema,
-  type SellingCurrency,
-} from '#node/shop/currency/conversion.ts'
+import { rateSchema, sellingCurrencySchema, type SellingCurrency } from '#node/shop/currency/conversion.ts'
 import { priceVariant } from '#node/shop/currency/prices.ts'
 import { takePage } from '#util/batches.ts'
-import { getAmountStep } from '#util/currencies.ts'
+import { type Currency, getAmountStep } from '#util/currencies.ts'
+import { type Ending, type EndingChoice, isSameEnding, listEndings } from './endings.ts'
 
 const numeric = { lengthMax: 20, inputMode: 'decimal' } as const
 
 /** Returns the input of an exchange rate. */
-export function rateInput(input: InputTypes, { node, i18n: { locale } }: AppContext, label: string) {
-  const hint = t('What 1 {code} is worth in this currency.', node.currency.get())
+export function rateInput(
+  input: InputTypes,
+  { node, i18n: { locale } }: AppContext,
+  label: string,
+  ownHint?: string,
+) {
+  const hint = ownHint ?? t('What 1 {code} is worth in this currency.', node.currency.get())
   const expected = t('Enter a number above 0 and below 10 million, with at most eight decimal places.')
   const parse = (text: string): string | Invalid => {
     const rate = readExchangeRate(toWritten(text, locale))
@@ -43,30 +38,36 @@ export function rateInput(input: InputTypes, { node, i18n: { locale } }: AppCont
   return input.text(label, { ...numeric, hint }).convert<string>(parse, (rate) => formatDecimal(rate, locale))
 }
 
-/**
- * Returns the inputs of a price rule. Its amounts are in the currency that the field `code` names.
- * `storedDigits` are those of an existing currency.
- */
-export function createRuleInputs(input: InputTypes, shop: AppContext, storedDigits = 0) {
-  const { locale } = shop.i18n
-  const amount = (label: string, hint: string, isPositive = false) =>
-    input.text(label, { ...numeric, hint }).convert<number>(
-      (text, { code = '' }) => {
-        const format = { ...shop.node.currency.resolve(code), locale }
-        const read = readTypedAmount(text, format, { isPositive, max: priceStepMax })
-        return typeof read === 'number' ? read : new Invalid(read)
-      },
-      (stored) => formatAmount(stored, locale, storedDigits),
-    )
-  return {
-    rate: rateInput(input, shop, t('Rate for prices')),
-    step: amount(
-      t('Step between prices'),
-      t('Prices are rounded up. With 1.00, they are whole numbers.'),
-      true,
-    ),
-    less: amount(t('Below each step'), t('With 0.01 below a step of 1.00, prices end in .99.')).default(0),
-  }
+/** Returns the endings of the currency that the field `code` names. Before one is chosen, it has cents. */
+function listTypedEndings({ node, i18n }: AppContext, code = ''): EndingChoice[] {
+  const stored = node.currency.findFurther(code) ?? undefined
+  return listEndings(node.currency.resolve(code), i18n.locale, stored)
+}
+
+/** Returns the list of price endings, which follows the field `code`. `stored` is the currency that is edited. */
+export function endingInput(shop: AppContext, stored?: Currency): Input<Ending> {
+  return new Input<Ending>({
+    errorPath: /^(step|less)$/,
+    format: (ending, name) => ({
+      [name]: listTypedEndings(shop, stored?.code).find((one) => isSameEnding(one, ending))?.id ?? '',
+    }),
+    parse(typed, name) {
+      const found = listTypedEndings(shop, stored?.code ?? typed['code']).find(({ id }) => id === typed[name])
+      return found
+        ? { step: found.step, less: found.less }
+        : new Invalid(t('Choose an ending that this currency has.'))
+    },
+    render: (form, name) =>
+      field(form, {
+        name,
+        label: t('Price ending'),
+        hint: t('Converted prices are rounded up to it.'),
+        choices: listTypedEndings(shop, stored?.code ?? form.typed['code']).map(({ id, label }) => [
+          id,
+          label,
+        ]),
+      }),
+  })
 }
 
 /** Renders some of the catalog's prices as shoppers would see them by the typed rule, once that is valid. */
@@ -74,10 +75,18 @@ export function previewHtml(shop: AppContext, typed: FormValues): Html {
   const { node, i18n } = shop
   const own = node.currency.own()
   const { code, digits } = node.currency.resolve(typed['code'] ?? '')
-  const rule = parseInputs(createRuleInputs(createInputs(shop), shop), typed)
-  const { data: currency } = sellingCurrencySchema.safeParse(
-    rule instanceof Invalid ? null : { ...rule, code, digits, ownDigits: own.digits, bookRate: '1' },
-  )
+  const rate = rateInput(createInputs(shop), shop, '').definition.parse(typed, 'rate')
+  // If the currency lacks the chosen ending, its list shows the first one.
+  const endings = listTypedEndings(shop, code)
+  const ending = endings.find(({ id }) => id === typed['ending']) ?? endings[0]
+  const { data: currency } = sellingCurrencySchema.safeParse({
+    ...ending,
+    rate,
+    code,
+    digits,
+    ownDigits: own.digits,
+    bookRate: '1',
+  })
   const listed = (['price', 'newest', '-price'] as const)
     .values()
     .flatMap((sort) => node.search.products({ status: 'active', sort, limit: 2 }).items)
@@ -95,7 +104,7 @@ export function previewHtml(shop: AppContext, typed: FormValues): Html {
     [...new Map(products.map((product) => [product.handle, product])).values()].map((one) =>
       toRow(one, currency),
     )
-  const hint = t('With a currency, a rate and a step, the preview shows some of your prices.')
+  const hint = t('With a currency and a rate, the preview shows some of your prices.')
   return html`<div id="prices" aria-live="polite">
     ${rows ? table('list', [t('Preview'), own.code, currency.code], rows) : paragraph(hint)}
   </div>`

@@ -7,7 +7,7 @@ import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
 import { dayMs } from '#util/durations.ts'
 
 const path = '/admin/currencies'
-const typed = { code: 'PLN', isEnabled: 'on', rate: '4,40', bookRate: '4.25', step: '1', less: '0.01' }
+const typed = { code: 'PLN', isEnabled: 'on', rate: '4,40', bookRate: '4.25', ending: '100-1' }
 const account = { holder: 'Shop', iban: 'PL61109010140000071219812874', bic: '', bank: '' }
 
 describe('the form', () => {
@@ -17,20 +17,20 @@ describe('the form', () => {
     const preview = async (fields: object) =>
       (await admin.post(`${path}/preview`, { ...typed, ...fields })).text
     expect(await preview({})).toMatch(/\$49\.00<\/td>\s*<td>PLN\s215\.99/)
-    expect(await preview({ code: 'HUF', rate: '400', step: '100', less: '10' })).toMatch(/HUF\s19,690/)
-    for (const invalid of [{ rate: '0' }, { code: '' }, { step: '' }])
+    expect(await preview({ code: 'HUF', rate: '400', ending: '10000-1000' })).toMatch(/HUF\s19,690/)
+    for (const invalid of [{ rate: '0' }, { code: '' }])
       expect(await preview(invalid)).not.toContain('$49.00')
     expect(app.node.currency.listFurther()).toEqual([])
   })
 
-  test('asks about a rate with two readings, and refuses a step of 0 or in another currency', async () => {
+  test('asks about a rate with two readings, and refuses an ending that the currency lacks', async () => {
     const { app } = await startShop()
     const admin = await AdminClient.at(app)
     const add = async (fields: object) => (await admin.post(`${path}/new`, { ...typed, ...fields })).text
     expect(await add({ code: 'IDR', rate: '17,500' })).toContain('can mean 17.5 or 17500')
     expect(await add({ bookRate: '4.25%' })).toContain('Enter a number above 0')
-    expect(await add({ step: '0' })).toContain('Enter an amount above 0')
-    expect(await add({ step: '$1' })).toContain('Enter the amount in PLN')
+    for (const code of ['JPY', 'HUF']) expect(await add({ code })).toContain('Choose an ending')
+    expect(await add({ ending: 'stored' })).toContain('Choose an ending')
     expect(app.node.currency.listFurther()).toEqual([])
   })
 
@@ -46,6 +46,33 @@ describe('the form', () => {
     expect(app.node.currency.findFurther('PLN')).toMatchObject(stored)
     expect((await admin.post(`${path}/PLN`, { ...untouched, rate: '4.5' })).status).toBe(412)
     expect((await admin.post(`${path}/new`, typed)).text).toContain('has this currency already')
+  })
+
+  test('needs only a currency and a rate', async () => {
+    const { app } = await startShop()
+    const admin = await AdminClient.at(app)
+    const blank = readFormFields((await admin.get(`${path}/new`)).text, 'settings-form')
+    expect((await admin.post(`${path}/new`, { ...blank, code: 'PLN', rate: '4.4' })).status).toBe(303)
+    expect(app.node.currency.findFurther('PLN')).toMatchObject({ ...zloty, bookRate: '4.4', isEnabled: true })
+  })
+
+  test.each([
+    ['PLN', 100, 5, 'Ends in .95'],
+    ['PLN', 100, 51, 'Ends in .49'],
+    ['PLN', 250, 1, '0.01 below a multiple of 2.50'],
+    ['CHF', 5, 0, 'Multiples of 0.05'],
+    ['JPY', 1, 0, 'No rounding'],
+    ['JPY', 100, 10, 'Ends in 90'],
+    ['JPY', 1_000, 20, 'Ends in 980'],
+    ['KWD', 1_000, 10, 'Ends in .990'],
+  ])('shows %s with a step of %i less %i as “%s”, and keeps it', async (code, step, less, label) => {
+    const { app } = await startShop()
+    await app.node.currency.put({ ...zloty, code, step, less })
+    const admin = await AdminClient.at(app)
+    const { text } = await admin.get(`${path}/${code}`)
+    expect(text).toContain(`selected>${label}</option>`)
+    expect((await admin.post(`${path}/${code}`, readFormFields(text, 'settings-form'))).status).toBe(303)
+    expect(app.node.currency.findFurther(code)).toMatchObject({ step, less })
   })
 
   test('asks for a confirmation of a jump, and refuses a rate of zero even with one', async () => {

@@ -40,7 +40,8 @@ export type Kind = keyof typeof placesByKind
 /** All kinds of text. */
 export const kinds = Object.keys(placesByKind) as Kind[]
 
-function findKind(place: string): Kind {
+/** Returns the kind of the text in a place. */
+export function findKind(place: string): Kind {
   return kinds.find((kind) => placesByKind[kind].test(place))!
 }
 

@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest'
 import { editLamp, putLanguages, writeTexts } from '#test/features/languages/translator.ts'
 import { stock } from '#test/fixtures/shop.ts'
 import { needs } from '#test/harness/requirements.ts'
-import { chromium } from './browser.ts'
+import { chromium, switchTo } from './browser.ts'
 import { follow, inspect } from './merchant.ts'
 import { logInToAdmin, visitedShop } from './visited-shop.ts'
 
@@ -35,7 +35,8 @@ describe('the admin of languages', needs(chromium), () => {
     await page.getByLabel('Status').selectOption('Published')
     await follow(page, 'Save')
     await page.goto('/products/lamp')
-    await follow(page, 'Français')
+    await switchTo(page, '.languages [lang=fr]')
+    await page.waitForURL(/\/fr\//)
     await inspect(page, 'languages-storefront', 'Lampe')
   })
 })

@@ -12,40 +12,36 @@ import {
 } from '#features/languages/actions.ts'
 import { fileSizeBytesMax, formatTexts, originalChanged, toFingerprint } from '#features/languages/csv.ts'
 import { editRecords } from '#features/languages/dictionary.ts'
+import { listLocales } from '#features/languages/language.ts'
 import { toSharedId } from '#features/languages/node/entry-ids.ts'
-import { findProduct } from '#features/languages/node/entry-ids.ts'
-import { filterTexts, type Kind, readPage, readProgress } from '#features/languages/progress.ts'
+import { filterTexts, readPage, readProgress } from '#features/languages/progress.ts'
 import type { State, Text } from '#features/languages/texts.ts'
 import { hasPermission } from '#http/core/auth/roles.ts'
 import { normalizeCell } from '#http/core/csv/cells.ts'
-import { largeForm, queryTextLengthMax } from '#http/core/limits.ts'
+import { largeForm, listLimitMax, queryTextLengthMax } from '#http/core/limits.ts'
 import { type AdminVisit, adminPage, nonEmptyQuery } from '#http/core/routes/admin-page.ts'
 import { sendImportable } from '#http/core/routes/importable.ts'
 import { checkQuery } from '#http/core/routes/input.ts'
 import { readForm, seeOther } from '#http/core/routes/page.ts'
-import { breadcrumb, toSentence } from '#http/core/ui/admin-components.ts'
+import { breadcrumb, tabs, toSentence } from '#http/core/ui/admin-components.ts'
 import { emptyState, filterTabs, pageHead, searchForm, searchInput } from '#http/core/ui/admin-lists.ts'
 import {
+  actionBar,
   alert,
-  badge,
   buttonLink,
-  finePrint,
   hidden,
   nextPageLink,
   select,
+  smallText,
   toolbar,
   postForm,
   outlineLink,
 } from '#http/core/ui/components.ts'
-import { safeDescription } from '#http/core/ui/description/sanitize.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import {
   blankForm,
-  checkbox,
   type Choice,
   type Content,
-  disclosure,
-  field,
   type FormState,
   hasErrors,
   listChecked,
@@ -56,30 +52,21 @@ import { getAdminLanguage, msg, nameLanguage, t } from '#http/core/ui/i18n/admin
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { markdownToHtml } from '#http/core/ui/markdown.ts'
 import { productHref } from '#http/shop/catalog/paths.ts'
+import type { Product } from '#node/shop/catalog/product.ts'
 import type { Handle } from '#util/ids.ts'
-import { languageWarnings, listPath } from './languages.ts'
-
-const stateLabels: Record<State, string> = {
-  missing: msg('Untranslated'),
-  outdated: msg('Outdated'),
-  translated: msg('Translated'),
-  unused: msg('No longer used'),
-}
-const kindLabels: Record<Kind, string> = {
-  products: msg('Products'),
-  filters: msg('Options, categories and tags'),
-  collections: msg('Collections'),
-  pages: msg('Pages'),
-  checkout: msg('Checkout'),
-  theme: msg('Theme'),
-  messages: msg('Storefront text'),
-  other: msg('Other texts'),
-}
+import { describeProgress, languageWarnings, listPath, toTextsHref } from './languages.ts'
+import { kindLabels } from './places.ts'
+import { isSharedName, stateLabels, textSections } from './text-rows.ts'
 
 /** Reads the language, the filter and the texts of a request. */
 async function open(visit: AdminVisit) {
   const locale = requireLocale(visit)
-  const query = checkQuery(nonEmptyQuery(visit.context), textsQuery)
+  const given = nonEmptyQuery(visit.context)
+  // Nearly every product fits on one page of the largest size.
+  const query = checkQuery(
+    { ...('product' in given && { limit: String(listLimitMax) }), ...given },
+    textsQuery,
+  )
   const { state, kind, q, product, cursor } = query
   const path = `${listPath}/${locale}/texts`
   const progress = await readProgress(visit.shop, locale)
@@ -91,66 +78,6 @@ function seeSaved({ shop, path, filter }: Page, cursor?: string): Response {
   return seeOther(shop, path + toQueryString({ ...filter, cursor, done: 'saved' }))
 }
 
-function originalHtml(source: string, isHtml = false): Html {
-  const content = isHtml ? safeDescription(source) : html`<span class="plain">${source}</span>`
-  return html`<div class="original" tabindex="0">${content}</div>`
-}
-
-/**
- * Returns whether a product's list shows a name, such as a tag, that other products have too. A filter shows
- * each name once, so a name can't have a translation for one product.
- */
-function isSharedName({ filter, progress }: Page, { id, context }: Text): boolean {
-  return filter.product !== undefined && findProduct(context) === undefined && progress.isShared(id)
-}
-
-/** Says to which products the translation of a shared text applies. A product's list lets staff choose. */
-function scopeHtml(page: Page, form: FormState, text: Text): Content {
-  if (!page.progress.isShared(text.id)) return ''
-  if (page.filter.product === undefined) {
-    if (text.context === 'product')
-      return finePrint(t('For all products that have no translation of their own.'))
-    return findProduct(text.context) === undefined ? '' : finePrint(t('Only for this product.'))
-  }
-  const hint = isSharedName(page, text)
-    ? t('Options, attributes, categories and tags have one translation for all products.')
-    : t('Otherwise your change applies only to this product.')
-  return checkbox(form, `all.${text.id}`, t('Use for all products with this text'), hint)
-}
-
-/** Renders a text with the field for its translation. An outdated text offers its earlier translation. */
-function textHtml(page: Page, submitted: FormState, text: Text): Html {
-  const { staff, locale } = page
-  const { id, source, place, state, isHtml = false, earlier, builtIn = '' } = text
-  const shown = earlier?.translation ?? text.translation
-  const form = { ...submitted, typed: { [`text.${id}`]: shown, ...submitted.typed } }
-  const isAllowed = hasPermission(staff, text.permission)
-  const input = field(form, {
-    name: `text.${id}`,
-    label: t('Translation'),
-    isOptional: true,
-    rows: Math.min(8, Math.ceil(source.length / 45)),
-    isRich: isHtml && isAllowed,
-    placeholder: builtIn,
-    hint: isAllowed ? '' : toSentence(checkPermission(staff, text)!),
-    attributes: html`lang="${locale}" dir="auto" ${isAllowed ? '' : 'disabled'}`,
-  })
-  return html`<section class="box translation">
-    <div>
-      <p><small>${place}</small> ${badge(t(stateLabels[state]), state === 'translated' ? 'active' : '')}</p>
-      ${originalHtml(source, isHtml)}
-      ${earlier && !text.translation && finePrint(t('Shoppers read the original.'))}
-      ${earlier && disclosure(t('Earlier original'), originalHtml(earlier.source, isHtml), !isHtml)}
-    </div>
-    <div>
-      ${input} ${hidden({ [`was.${id}`]: submitted.typed[`was.${id}`] ?? toFingerprint(shown) })}
-      ${earlier && isAllowed && checkbox(form, `keep.${id}`, t('This translation is still right'))}
-      ${state === 'missing' && isAllowed && checkbox(form, `same.${id}`, t('Stays the same'))}
-      ${isAllowed && scopeHtml(page, form, text)}
-    </div>
-  </section>`
-}
-
 /**
  * Returns a placeholder for a text that was changed or deleted while staff were translating it, so that the
  * form keeps what they have typed.
@@ -160,18 +87,8 @@ function toRemovedText(id: string): Text {
   return { ...empty, id, source: '…', state: 'unused', permission: 'catalog:write' }
 }
 
-/** Renders the page. After a refused submission, it shows the submitted texts instead of the filter's. */
-async function textsView(page: Page, message: Content, submitted?: FormState): Promise<View> {
-  const { shop, locale, path, filter, cursor, progress } = page
-  const { items, next, counts } = await readPage(progress, page.query)
-  const texts = submitted
-    ? await Array.fromAsync(
-        listChecked(submitted.typed, 'was.'),
-        async (id) => (await progress.find(id, filter.product)) ?? toRemovedText(id),
-      )
-    : items
-  // Sanitizing the longest description takes 100 ms.
-  const cards = await progress.slice.map(texts, (text) => textHtml(page, submitted ?? blankForm, text))
+/** Renders the heading and the filters of the list of all texts. */
+function listHead({ shop, locale, path, filter }: Page, counts: Record<State, number>): Html {
   const withCount = (label: string, count: number): string =>
     `${label} (${count.toLocaleString(getAdminLanguage())})`
   const states: Choice<string | undefined>[] = [
@@ -192,24 +109,52 @@ async function textsView(page: Page, message: Content, submitted?: FormState): P
     outlineLink(`${path}/csv${toQueryString(filter)}`, t('Export these texts')),
     buttonLink(`${listPath}/${locale}/import`, t('Import translations'), 'secondary outline needs-write'),
   )
+  return html`${breadcrumb(listPath, t('Languages'))} ${pageHead(nameLanguage(locale), actions)}
+  ${languageWarnings(shop, locale)} ${filterTabs(t('Status'), path, filter, 'state', states)}
+  ${searchForm(path, t('Search texts'), controls)}`
+}
+
+/** Renders the heading of a product's texts, with a tab for each language. */
+function productHead(
+  { shop, locale, path, filter }: Page,
+  { handle, title }: Product,
+  heading: string,
+): Html {
+  const languages = listLocales(shop).map((one) => ({
+    href: toTextsHref(one, { product: handle }),
+    text: nameLanguage(one),
+    isCurrent: one === locale,
+  }))
+  const actions = toolbar(outlineLink(`${path}/csv${toQueryString(filter)}`, t('Export these texts')))
+  return html`${breadcrumb(productHref(handle), title)} ${pageHead(heading, actions)}
+  ${tabs(t('Languages'), languages)}`
+}
+
+/** Renders the page. After a refused submission, it shows the submitted texts instead of the filter's. */
+async function textsView(page: Page, message: Content, submitted?: FormState): Promise<View> {
+  const { shop, locale, path, filter, cursor, progress } = page
+  const { items, next, counts } = await readPage(progress, page.query)
+  const texts = submitted
+    ? await Array.fromAsync(
+        listChecked(submitted.typed, 'was.'),
+        async (id) => (await progress.find(id, filter.product)) ?? toRemovedText(id),
+      )
+    : items
+  const product = filter.product && shop.node.catalog.product(filter.product as Handle)
   // Save before turning the page, because without JavaScript nothing warns of unsaved input.
   const forward = hasPermission(page.staff, 'catalog:write')
     ? html`<button class="secondary" name="cursor" value="${next}">${t('Save and go to next page')}</button>`
     : nextPageLink(path, filter, next)
-  const form = postForm(
-    path + toQueryString({ ...filter, cursor }),
-    html`${cards}
-      <div class="toolbar"><button class="needs-write">${t('Save')}</button> ${next && forward}</div>`,
-    'translations',
+  const actions = actionBar(
+    html`<button class="needs-write">${t('Save')}</button>`,
+    next && forward,
+    product && smallText(describeProgress(counts), 'muted'),
   )
-  const title = nameLanguage(locale)
-  const product = filter.product && shop.node.catalog.product(filter.product as Handle)
-  const back = product
-    ? breadcrumb(productHref(product.handle), product.title)
-    : breadcrumb(listPath, t('Languages'))
-  const body = html`${back} ${pageHead(title, actions)} ${message}
-  ${product ? '' : languageWarnings(shop, locale)} ${filterTabs(t('Status'), path, filter, 'state', states)}
-  ${searchForm(path, t('Search texts'), controls)} ${texts.length === 0 ? emptyState(t('No results.')) : form}
+  const sections = await textSections(page, submitted ?? blankForm, texts)
+  const form = postForm(path + toQueryString({ ...filter, cursor }), [actions, sections], 'translations')
+  const title = product ? t('Translate {title}', { title: product.title }) : nameLanguage(locale)
+  const body = html`${product ? productHead(page, product, title) : listHead(page, counts)} ${message}
+  ${texts.length === 0 ? emptyState(t('No results.')) : form}
   ${filter.state === 'outdated' ? keepButton(page, counts.outdated) : await sameButton(page, counts.missing)}`
   return { title, body }
 }

@@ -88,13 +88,25 @@ test('choosing all products also replaces their own translations, and they then 
   expect(await readTitles()).toEqual({ bench: 'Banque', box: 'Banque' })
 })
 
-test('a name that other products have is changed only if staff choose all products', async () => {
+test('a name that other products have gets its first translation at once, but is changed only if staff choose all products', async () => {
   const { app, client, translate } = await start({ tags: ['Oak'] })
-  expect((await translate('bench', 'Chêne', [], 'Oak')).status).toBe(400)
   await client.post(`${path}/same?product=bench`, {})
   expect(await readTexts(app, 'q=oak')).toMatchObject([{ state: 'missing' }])
+  expect((await client.get(`${path}?product=bench`)).text).toContain('Applies to all products')
+  expect((await translate('bench', 'Rouvre', [], 'Oak')).status).toBe(303)
+  expect((await translate('bench', 'Chêne', [], 'Oak')).status).toBe(400)
+  expect(await readTexts(app, 'q=oak')).toMatchObject([{ translation: 'Rouvre' }])
   await translate('bench', 'Chêne', ['all'], 'Oak')
   expect(await readTexts(app, 'q=oak')).toMatchObject([{ translation: 'Chêne' }])
+})
+
+test('a product’s texts are on one page, under the names of their fields', async () => {
+  const tags = Array.from({ length: 30 }, (_, at) => `Tag ${at}`)
+  const attributes = [{ name: 'Wood/Metal', values: ['Oak/Tin'] }]
+  const { client } = await start({ seoTitle: 'Sit', tags, attributes })
+  const { text } = await client.get(`${path}?product=bench`)
+  const labels = [...text.matchAll(/class="place">([^<]*)/g)].map(([, label]) => label!.trim())
+  expect(labels).toEqual(['Title', 'SEO title', ...tags.map(() => 'Tag'), 'Name', 'Wood/Metal'])
 })
 
 test('a vendor’s attribute needs that choice only while several products have it', async () => {
@@ -102,6 +114,7 @@ test('a vendor’s attribute needs that choice only while several products have 
   const json = { attributes: [{ name: 'Wood', values: ['Oak'] }] }
   await readTexts(app, 'q=oak')
   await fetchFrom(app, '/api/admin/vendors/Acme', { method: 'PUT', headers: asAdmin, json })
+  await translate('bench', 'Bois', [], 'Oak')
   expect((await translate('bench', 'Chêne', [], 'Oak')).status).toBe(400)
   await putProduct(app, 'box', { vendor: 'Other' })
   expect((await translate('bench', 'Chêne', [], 'Oak')).status).toBe(303)

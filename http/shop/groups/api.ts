@@ -116,7 +116,7 @@ export const groupRoutes = [
     summary: 'List the addresses of a customer group, in lowercase and in ascending order',
     query: pageQuery.extend({ cursor: z.string().min(1).max(1_400).optional() }),
     response: createListSchema(
-      responseObject('Member', {
+      responseObject('GroupMember', {
         email: z.string(),
         isVerified: z
           .boolean()

@@ -31,6 +31,7 @@ describe('problems', () => {
       'not-shippable',
       'discount-invalid',
       'gift-card-changed',
+      'credit-limit',
       'not-for-sale',
       'cart-changed',
       'already-sold',

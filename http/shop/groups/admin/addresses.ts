@@ -67,7 +67,7 @@ export async function readAddresses({ node }: Pick<AppContext, 'node'>, text: st
 /** Returns the column of the addresses: the one with a known title, or else the only one that has addresses. */
 function findColumn(header: Header, rows: readonly Row[]): number {
   const titled = header.keep(emailTitles)
-  if (titled !== undefined) return titled
+  if (titled !== undefined && rows.length > 0) return titled
   const [only, other] = new Set(
     rows.flatMap(({ cells }) => cells.flatMap((cell, at) => (hasAt(cell) ? at : []))),
   )

@@ -111,7 +111,7 @@ function createGroupInputs(input: InputTypes, shop: AppContext, isNew: boolean) 
   return {
     name: input.text(t('Name'), {
       lengthMax: groupNameLengthMax,
-      hint: t('Members see it in their cart and on their invoices.'),
+      hint: t('Members see it in their cart and in their orders.'),
     }),
     percent: input
       .percent(t('Percentage'), {

@@ -2,6 +2,7 @@
 
 import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
+import { listDiscountRows } from '#features/reports/node/discounts.ts'
 import type { DiscountFields } from '#node/shop/discounts/discount.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { sumTax } from '#node/shop/quotes/totals.ts'
@@ -67,6 +68,15 @@ describe('a member of Club', () => {
     const order = shop.order({ sock: 3, mug: 1 })
     expect([order.total, listSavings(order)]).toEqual([3_710, { SOCKS: 1_000, CLUB: 180 }])
     expect(shop.order({ sock: 3, mug: 1 }, {}, guest).total).toBe(3_890)
+  })
+
+  test('has a row in the report by discount, and gets back what was paid for a returned unit', () => {
+    const shop = new ClubShop()
+    const order = shop.order({ mug: 2 })
+    expect(listDiscountRows(shop.voter.shop.orders.read, order, 0)).toMatchObject([
+      { id: 'CLUB', discount: 360 },
+    ])
+    expect(shop.credit(shop.change(order.id, 'paid', 'shipped'), 0)).toBe(1_020)
   })
 
   test('has the saving of each unit rounded half up', () => {

@@ -56,8 +56,8 @@ describe('"Your price"', needs(chromium), () => {
   test('follows the chosen variant, and only a member’s browser asks for it', async () => {
     const { page, asked } = await visit()
     await page.goto('/products')
-    await logIn(page)
     expect(asked).toEqual([])
+    await logIn(page)
     await page.goto('/products')
     await page.click('.product-card:has-text("Your price from $41.65")')
     await page.locator('#product').getByText('Your price $41.65').waitFor()

@@ -7,7 +7,7 @@ import { memberPages } from './admin/members.ts'
 import { groupPages } from './admin/pages.ts'
 import { groupsPath } from './admin/paths.ts'
 import { groupRoutes } from './api.ts'
-import { memberCookie, memberPriceRoutes } from './storefront.ts'
+import { memberCookie, memberPriceRoutes, memberPricesScript } from './storefront.ts'
 
 /** Customer groups: their members, and the prices that those see. */
 export const groupsFeature = defineFeature({
@@ -16,6 +16,7 @@ export const groupsFeature = defineFeature({
   menu: [{ section: 'customers', position: 15, href: groupsPath, label: msg('Customer groups') }],
   fills: [memberCookie],
   assets: [
+    memberPricesScript,
     appendTo('shop.css', import.meta.resolve('./storefront.css')),
     appendTo('shop.js', import.meta.resolve('./storefront.js')),
     appendTo('admin.css', import.meta.resolve('./admin/admin.css')),

@@ -1,5 +1,5 @@
 /**
- * "Your price". Cached pages are the same for everybody, so `storefront.js` asks for a member's prices. A cookie
+ * "Your price". Cached pages are the same for everybody, so `member-prices.js` asks for a member's prices. A cookie
  * tells that script whether to ask. It grants nothing, and names no group.
  */
 
@@ -15,6 +15,7 @@ import { bestEffort, hasAccount, visitorCookies, visitors, type Visit } from '#h
 import { getQueryValues } from '#http/core/routes/query.ts'
 import { responseObject } from '#http/core/routes/response-schemas.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
+import { defineAsset } from '#http/core/ui/assets/sources.ts'
 import { formatListPrice } from '#http/shop/catalog/prices.ts'
 import { addTax, findAddedRate, toShownProduct } from '#http/shop/catalog/shown-prices.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
@@ -23,8 +24,14 @@ import { SizedCache } from '#util/cache-budget.ts'
 import { getAmountStep } from '#util/currencies.ts'
 import type { Handle } from '#util/ids.ts'
 
+/** The script that adds the prices. `storefront.js` loads it for members, so guests don't download it. */
+export const memberPricesScript = defineAsset(
+  'member-prices.js',
+  new URL('./member-prices.js', import.meta.url),
+)
+
 const cookieName = 'souk_member'
-/** The most products in one request. `storefront.js` has this number too. */
+/** The most products in one request. `member-prices.js` has this number too. */
 const productsMax = 50
 /** How long a page waits for a non-voter to learn whether its visitor is a member. */
 const membershipWaitMs = 150
@@ -44,10 +51,12 @@ const pageQuery = z.object({
 
 /**
  * Returns the Set-Cookie values that make the cookie say whether the visitor is a member. Its value differs for
- * each session, so that a browser does not show the prices that it has stored for another account.
+ * each session, so that a browser does not show the prices that it has stored for another account. It ends in the
+ * hash of the script, which cached pages then need not name.
  */
 function updateCookie({ shop, context, shopper: session }: Visit, isMember: boolean): string[] {
-  const value = isMember && session ? hash('sha256', session.token).slice(0, 8) : ''
+  const readScriptHash = () => /-(\w+)\.js$/.exec(shop.assets.url(memberPricesScript))![1]!
+  const value = isMember && session ? `${hash('sha256', session.token).slice(0, 8)}.${readScriptHash()}` : ''
   if ((shop.cookies.read(context, cookieName) ?? '') === value) return []
   return [shop.auth.createScriptCookie(context, isMember ? session : null, cookieName, value)]
 }
@@ -75,7 +84,7 @@ function listPrices(shop: AppContext, group: GroupId, { variants }: Product) {
 /** A price as the page shows it to everybody, and the member's. */
 type Texts = readonly [shown: string, own: string]
 
-/** Returns a product's entry for `storefront.js` as JSON: without the prices of many variants, and with them. */
+/** Returns a product's entry for `member-prices.js` as JSON: without the prices of many variants, and with them. */
 function formatProduct(
   shop: AppContext,
   group: GroupId,
@@ -116,7 +125,7 @@ function findActive({ node }: AppContext, handle: Handle): Product | null {
   return product?.status === 'active' ? product : null
 }
 
-/** Responds to `storefront.js` with formatted prices. The product that is `opened` has those of all variants. */
+/** Responds to `member-prices.js` with formatted prices. The product that is `opened` has those of all variants. */
 async function respondToScript(visit: Visit): Promise<Response> {
   const { shop, context, shopper: session } = visit
   const { products, opened } = checkQuery(getQueryValues(context), pageQuery)

@@ -20,7 +20,7 @@ export const rateSchema = text().regex(
 )
 
 /** The largest step between two prices, in minor units. */
-export const priceStepMax = 10_000_000
+const priceStepMax = 10_000_000
 
 /** How a price is converted. With `step` 100 and `less` 1, every price ends in .99. */
 export const priceRuleSchema = z.object({

@@ -20,6 +20,7 @@ const exceptions = new Set([
   'PUT /api/admin/keys/{name}',
   'PUT /api/admin/pages/{name}',
   'PUT /api/admin/discounts/{code}',
+  'PUT /api/admin/customer-groups/{id}',
   'PATCH /api/admin/currencies/{code}',
   // The API promises that these are idempotent.
   'DELETE /api/admin/keys/{name}',
@@ -59,6 +60,7 @@ const inputs: [RegExp, object][] = [
   [/^POST \/api.*\/refunds\/preview$/, { amount }],
   [/^POST \/api.*\/returns\/receive$/, { reference, restock: true }],
   [/^POST \/api.*\/gift-card-payments$/, { code: 'ABCD-EFGH-JKLM-NPQR' }],
+  [/^POST \/api.*\/customer-groups\//, { emails: ['ada@example.org'] }],
   [/^POST \/api.*\/replay$/, { after: 'oldest' }],
   [/^POST \/api.*\/decline$/, { message: 'No' }],
   [/^POST \/admin.*\/decline$/, { [`message-${unknownOrder}`]: 'No' }],

@@ -18,6 +18,7 @@ import { pageHead, selectedIds } from '#http/core/ui/admin-lists.ts'
 import {
   alert,
   buttonLink,
+  dangerButton,
   hidden,
   itemList,
   mutedText,
@@ -174,13 +175,14 @@ function previewView(step: Step, report: BulkReport): View {
   const warning = t(
     'This removes the products from the shop. Existing orders are not affected. To only hide products from shoppers, archive them instead.',
   )
+  const button = deleted === undefined ? submitButton(label) : dangerButton(label)
   const confirmed = { free, version: String(catalogVersion), key: randomUUID() }
   return toView(
     step,
     t('{action}: preview', { action: t(action.label) }),
     html`<p role="status">${describeCounts(report, true)}</p>`,
     deleted ? warningNotice(warning) : '',
-    nextForm(step, confirmed, count > 0 ? submitButton(label) : ''),
+    nextForm(step, confirmed, count > 0 ? button : ''),
     skippedHtml(report),
     warningTable(report, false),
     differenceTable(shop, report),

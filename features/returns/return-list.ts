@@ -6,7 +6,7 @@ import { hasPermission } from '#http/core/auth/roles.ts'
 import { adminPage, nonEmptyQuery, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { checkQuery } from '#http/core/routes/input.ts'
 import { relativeTime } from '#http/core/ui/admin-components.ts'
-import { csvLinks, filterTabs, headedView, listTable } from '#http/core/ui/admin-lists.ts'
+import { csvMenu, filterTabs, headedView, listTable } from '#http/core/ui/admin-lists.ts'
 import { nextPageLink, outlineLink, smallText, textLink, type Cells } from '#http/core/ui/components.ts'
 import { linkTo, t, tHtml } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
@@ -67,7 +67,7 @@ async function listView(visit: AdminVisit): Promise<View> {
   return headedView(
     t('Returns'),
     [tabs, list, nextPageLink(returnsPath, { status }, next)],
-    csvLinks(returnsPath, { status }),
+    csvMenu(returnsPath, { status }),
   )
 }
 

@@ -168,6 +168,14 @@ export function csvLinks(path: string, filter: Filter): Html {
   return paragraph(tHtml('Export <csv>CSV</csv> or <comma>CSV with decimal commas</comma>', links))
 }
 
+/** Renders the same two exports as a menu, for the actions beside a heading. */
+export function csvMenu(path: string, filter: Filter): Html {
+  const file = (label: string, decimalMark?: string): Html =>
+    textLink(`${path}/export${toQueryString({ ...filter, decimalMark })}`, label)
+  const files = [file('CSV'), file(t('CSV with decimal commas'), 'comma')]
+  return html`<div class="toolbar head-actions">${actionMenu(t('Export'), files)}</div>`
+}
+
 /** Returns an admin page: a `pageHead` with the `actions`, followed by the `parts` that are not false. */
 export function headedView(
   title: string,

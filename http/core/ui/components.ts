@@ -107,6 +107,11 @@ export function submitButton(label: Content): Html {
   return html`<button>${label}</button>`
 }
 
+/** Renders the admin's submit button for an action that destroys something. */
+export function dangerButton(label: Content): Html {
+  return html`<button class="danger">${label}</button>`
+}
+
 /** Renders a submit button for an action that is not the main action of its page. */
 export function secondaryButton(label: Content): Html {
   return html`<button class="secondary">${label}</button>`

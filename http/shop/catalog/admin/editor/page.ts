@@ -124,7 +124,9 @@ async function editView(visit: AdminVisit, product: Product, state: FormState, i
     productHistory(visit, handle, catalogVersion),
   ])
   const actions = toolbar(
-    html`<span>${link} ${smallText(tHtml('updated {time}', { time: relativeTime(shop, updatedAt) }))}</span>`,
+    html`<span
+      >${link && [link, ' · ']}${smallText(tHtml('updated {time}', { time: relativeTime(shop, updatedAt) }))}</span
+    >`,
     buttonLink(newPath + toQueryString({ from: handle }), t('Duplicate'), 'needs-write secondary outline'),
     await deleteForm(shop, product),
   )

@@ -60,11 +60,16 @@ export const catalogFeature = defineFeature({
       import.meta.resolve('./storefront/product.css'),
     ),
     appendTo('shop.js', import.meta.resolve('./storefront/catalog.js')),
-    appendTo('admin.js', import.meta.resolve('./admin/attributes.js')),
+    appendTo(
+      'admin.js',
+      import.meta.resolve('./admin/attributes.js'),
+      import.meta.resolve('./admin/products-input.js'),
+    ),
     appendTo(
       'admin.css',
       import.meta.resolve('./admin/attributes.css'),
       import.meta.resolve('./admin/list.css'),
+      import.meta.resolve('./admin/products-input.css'),
       import.meta.resolve('./admin/editor/product-form.css'),
     ),
   ],

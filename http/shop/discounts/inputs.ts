@@ -233,9 +233,7 @@ function codeInput(input: InputTypes) {
 
 function namedProductsInput(shop: AppContext, kept: readonly string[] | undefined) {
   const label = t('Only these products')
-  const hint = t(
-    'One on each line: its title, its link or its URL handle. They add to any collections below.',
-  )
+  const hint = t('They add to any collections below.')
   return productsInput(shop, { countMax: promotionProductsMax, kept, label, hint }).convert<
     string[] | undefined
   >(
@@ -268,7 +266,7 @@ export function createDiscountInputs(input: InputTypes, shop: AppContext, stored
         name: 'collections',
         prefix: 'collection.',
         label: t('Only these collections'),
-        hint: t('With nothing chosen, it covers all products.'),
+        hint: t('With no product or collection chosen, it covers all products.'),
       },
       stored?.collections,
     ),

@@ -187,6 +187,12 @@ function followsOptions({ field, after }: FieldChange, fields: readonly FieldCha
   return options !== undefined && formatOptions(options.after ?? '') === after
 }
 
+function describeMembership(left: string | null, joined: string | null): string {
+  return joined === null
+    ? t('Will be removed from “{title}”', { title: left ?? '' })
+    : t('Will be added to “{title}”', { title: joined })
+}
+
 /**
  * Returns the label, old value and new value of each changed field. If the list of changes was truncated, its
  * last entry is "and more", with empty values.
@@ -196,6 +202,8 @@ export function describeChanges(i18n: I18n, fields: readonly FieldChange[]): [st
     .filter((change) => !followsOptions(change, fields))
     .map(({ field, before, after }) => {
       if (before === null && after === null) return [t('and more'), '', '']
+      // A product can be in many collections, so a change of one has no old and new value.
+      if (field === 'collection') return [describeMembership(before, after), '', '']
       const { label, format = String } = getFieldFormat(field)
       const absent = field.endsWith('.taxClass') ? t('Standard') : t('(none)')
       const text = (value: string | null): string =>

@@ -1,9 +1,12 @@
 /** The form input in which staff list products, by handle, URL or title. */
 
+import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
+import { queryTextLengthMax } from '#http/core/limits.ts'
 import { type Input, Invalid } from '#http/core/ui/forms/input.ts'
 import { createInputs } from '#http/core/ui/forms/inputs.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { parseProducts } from '#http/shop/catalog/actions.ts'
 import type { Handle } from '#util/ids.ts'
 
@@ -35,9 +38,35 @@ export function findProduct(shop: AppContext, text: string, kept: readonly strin
     : new Invalid(t('Several products match this. Enter the whole title, or the link.'))
 }
 
+/** Renders the picker that `products-input.js` shows in place of the textarea, which holds `lines`. */
+function pickerHtml({ node }: AppContext, lines: readonly string[], label: string, hint?: string): Html {
+  const titles = lines.map((line) => [line, node.catalog.product(line as Handle)?.title ?? line])
+  return html`<div
+    class="product-picker"
+    data-titles="${JSON.stringify(titles)}"
+    data-add="${t('Add')}"
+    data-remove="${t('Remove')}"
+    data-none="${t('No products found.')}"
+    data-failed="${t('The search has failed. Try again, or edit the list as text.')}"
+    hidden
+  >
+    <label>
+      ${label}
+      <input type="search" placeholder="${t('Search products')}" maxlength="${queryTextLengthMax}" />
+    </label>
+    <small role="status" class="subline"></small>
+    <ul class="offers plain-list" aria-label="${t('Find products')}"></ul>
+    <ul class="chosen plain-list" aria-label="${t('Chosen products')}"></ul>
+    <small class="subline"
+      >${hint} <button type="button" class="link as-text">${t('Edit as text')}</button></small
+    >
+  </div>`
+}
+
 /**
  * Returns a form input for a list of products, one per line, that parses to their handles. `kept` lists the
- * handles that are already saved, which remain valid even if their products were deleted.
+ * handles that are already saved, which remain valid even if their products were deleted. With scripts,
+ * staff pick the products from a search.
  */
 export function productsInput(
   shop: AppContext,
@@ -64,9 +93,17 @@ export function productsInput(
     }
     return [...handles]
   }
-  const { hint = t('One product on each line: its title, its link or its URL handle.') } = options
-  return createInputs(shop)
-    .text(label, { rows: 6, hint })
+  const formatHint = t('One product on each line: its title, its link or its URL handle.')
+  const input = createInputs(shop)
+    .text(label, { rows: 6, hint: [formatHint, options.hint].filter(Boolean).join(' ') })
     .default('')
-    .convert(parse, (handles) => handles.join('\n'))
+    .convert<string[]>(parse, (handles) => handles.join('\n'))
+  return input.with({
+    render(form, name) {
+      const lines = (form.typed[name] ?? '').split('\n', countMax).map((line) => line.trim())
+      // An error quotes a line of the textarea, so the textarea stays in view.
+      const picker = form.errors?.[name] === undefined && pickerHtml(shop, lines, label, options.hint)
+      return html`<div class="products-input">${input.definition.render(form, name)}${picker}</div>`
+    },
+  })
 }

@@ -271,6 +271,19 @@ test('the admin UI previews a bulk change and applies exactly that on confirmati
 })
 
 describe('the pages of a bulk change', () => {
+  test('don’t say that a product was in no collection before it joins another', async () => {
+    const { app } = await shop()
+    for (const title of ['old', 'new']) {
+      const json = { title, products: title === 'old' ? ['lamp'] : [] }
+      await fetchFrom(app, `/api/admin/collections/${title}`, { method: 'PUT', headers: asAdmin, json })
+    }
+    const clerk = await AdminClient.at(app)
+    const preview = async (action: string, value: string) =>
+      (await clerk.post('/admin/bulk', { action, value, scope: 'ticked', 'pick.lamp': 'on' })).text
+    expect(await preview('collection-add', 'new')).toContain('Will be added to “new”')
+    expect(await preview('collection-remove', 'old')).toContain('Will be removed from “old”')
+  })
+
   test('ask for a value first, and take an empty one for “remove it”', async () => {
     const { app, product } = await shop()
     const clerk = await AdminClient.at(app)

@@ -27,6 +27,8 @@ const emailTitles = ['Email', 'Email Address', 'E-Mail-Adresse', 'Mail', 'user_e
 export type AddressList = { readonly emails: string[]; readonly skipped: string[] }
 
 const hasAt = (text: string): boolean => /[@＠]/.test(text)
+/** Tells an address that has lost its @, such as `ada.example.org`, from a name beside an address. */
+const endsInDomain = (text: string): boolean => /[^\s.]\.[a-z]{2,}>?$/.test(text)
 
 /**
  * Returns the addresses in a part of a line: `Ada <ada@example.org>`, or addresses with spaces between them.
@@ -51,11 +53,13 @@ export async function readAddresses({ node }: Pick<AppContext, 'node'>, text: st
   const skipped: string[] = []
   const slice = node.createTimeSlice()
   for (const [line] of text.matchAll(/[^\r\n]+/g)) {
-    if (!hasAt(line) && /[^\s,;|]/.test(line)) skipped.push(truncate(line.trim(), 100))
+    const hasAddress = hasAt(line)
+    if (!hasAddress && /[^\s,;|]/.test(line)) skipped.push(truncate(line.trim(), 100))
     for (const [cell] of line.matchAll(/[^,;\t|]+/g)) {
       await slice.step()
       const found = hasAt(cell) ? readCell(cell.trim()) : []
-      if (found === null) skipped.push(truncate(cell.trim(), 100))
+      if (found === null || (hasAddress && found.length === 0 && endsInDomain(cell.trim())))
+        skipped.push(truncate(cell.trim(), 100))
       for (const email of found ?? []) emails.add(email)
       if (emails.size + skipped.length > addressesMax)
         throw invalidRequest(t('Enter at most {count, number} addresses at a time.', { count: addressesMax }))

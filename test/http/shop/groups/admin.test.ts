@@ -105,6 +105,10 @@ describe('a list of addresses', () => {
     ['"Quill, Ada" <a@x.org>; mailto:b@x.org', []],
     ['Ada\ta@x.org\r\n\r\nBo\tb@x.org', []],
     ['a@x.org b@x.org\nanna meier@x.org\nc@x\nCarl', ['anna meier@x.org', 'c@x', 'Carl']],
+    [
+      'a@x.org; max at x.org; Dr. J. Doe Jr., b@x.org, Cy <cy.x.org>\ndi.x.org',
+      ['max at x.org', 'Cy <cy.x.org>', 'di.x.org'],
+    ],
   ] as const)('is read from %j', async ([text, skipped]) => {
     expect(await read(text)).toEqual({ emails: ['a@x.org', 'b@x.org'], skipped })
   })

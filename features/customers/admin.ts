@@ -43,6 +43,7 @@ import { loadOrder } from '#http/shop/orders/actions.ts'
 import { numberCell, statusBadge } from '#http/shop/orders/admin/components.ts'
 import { customerPaths } from '#http/shop/orders/slots.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { toComparableEmail } from '#util/email.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import { customersQuery } from './api.ts'
@@ -150,16 +151,31 @@ async function listOrders(visit: AdminVisit, { id, email, orderIds }: Customer) 
   return { items, links: nextPageLink(customerHref(id), {}, next) }
 }
 
+function ordersTable(shop: AppContext, orders: readonly OrderRecord[]): Html {
+  const rows = orders.map((order) => [
+    numberCell(shop, order),
+    statusBadge(shop, order),
+    shop.i18n.money(getCurrent(order).total, order.currency),
+  ])
+  return listTable('list amounts', [], rows, t('No orders yet.'))
+}
+
+/** Renders the unpaid orders that count against a customer's limit, but that their list of orders lacks. */
+async function otherDebtsHtml(shop: AppContext, { email }: Customer): Promise<Html | ''> {
+  if (email === '') return ''
+  const emailKey = toComparableEmail(email)
+  const ids = await shop.node.debts.listOrders(emailKey)
+  const owed = await Promise.all(ids.map((id) => loadOrder(shop, id)))
+  const others = owed.filter(({ contact }) => toComparableEmail(contact?.email ?? '') !== emailKey)
+  if (others.length === 0) return ''
+  return section(t('Owed on invoice, with another email address'), ordersTable(shop, others))
+}
+
 async function customerView(visit: AdminVisit): Promise<View> {
   const { shop, context, staff } = visit
   const customer = await customersOf(shop).get(pathParameter(context, 'id'))
   const { id, email, notes } = customer
   const page = await listOrders(visit, customer)
-  const rows = page.items.map((order) => [
-    numberCell(shop, order),
-    statusBadge(shop, order),
-    shop.i18n.money(getCurrent(order).total, order.currency),
-  ])
   const create = buttonLink(`/admin/orders/new?from=${id}`, t('Create order'))
   const erase = buttonForm(
     '/admin/erasures/preview',
@@ -172,11 +188,11 @@ async function customerView(visit: AdminVisit): Promise<View> {
     hasPermission(staff, 'orders:write') ? create : '',
   )
   const title = nameCustomer(customer)
-  const orders = listTable('list amounts', [], rows, t('No orders yet.'))
+  const orders = ordersTable(shop, page.items)
   const body = html`${breadcrumb(listPath, t('Customers'))} ${pageHead(title, actions)}
     ${await figuresHtml(shop, customer)}
     <div class="columns customer">
-      ${section(t('Orders'), [orders, page.links])}
+      <div>${section(t('Orders'), [orders, page.links])} ${await otherDebtsHtml(shop, customer)}</div>
       <div>${contactHtml(shop, customer)} ${notesCard(visit, 'customers', id, notes)}</div>
     </div>`
   return { title, body }

@@ -36,4 +36,11 @@ export class DebtTable extends Table {
       WHERE debtor = ? AND amount IS NOT NULL`
     return this.connection.number(sql, debtor)
   }
+
+  /** Returns the latest orders for which a debtor owes something. */
+  listOrders(debtor: string, limit: number): OrderId[] {
+    const sql = `SELECT id FROM order_debts INDEXED BY open_debts CROSS JOIN orders USING (log_index)
+      WHERE debtor = ? AND amount IS NOT NULL ORDER BY log_index DESC LIMIT ?`
+    return this.connection.all<{ id: OrderId }>(sql, debtor, limit).map(({ id }) => id)
+  }
 }

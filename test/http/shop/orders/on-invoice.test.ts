@@ -125,7 +125,7 @@ describe('a member’s order on invoice', () => {
     const before = (await readMails(app)).filter(({ subject }) => subject.includes('S-000001'))
     expect(before).toHaveLength(3)
     for (const { text } of before) {
-      expect(text).toContain('There is nothing to pay until you get it.')
+      expect(text).toContain('You pay for this order once you get its invoice.')
       expect(text).not.toMatch(/Loom Bank|Please pay|Amount due|once we receive/)
     }
     expect((await send(`orders/${id}/payment-requests`, {})).status).toBe(409)
@@ -165,7 +165,7 @@ describe('a member’s order on invoice', () => {
     await fill(4)
     expect((await shopper.open('/checkout')).text).toContain('within 14 days of the invoice')
     await shopper.send('/checkout', { ...contact, paymentMethod: 'on-invoice' })
-    expect(toWords(shopper)).toMatch(/You pay on invoice/)
+    expect(toWords(shopper)).toMatch(/once you get its invoice/)
     expect(shopper.text).not.toContain('Loom Bank')
   })
 })
@@ -261,6 +261,20 @@ describe('the debt', () => {
 })
 
 describe('staff', () => {
+  test('find a member’s unpaid orders on the customer’s page, whatever address they have', async () => {
+    const { app, orders, user, buy, fill, place } = await start()
+    const id = await buy(1)
+    await fill(2)
+    await place({ contact: { ...contact, email: 'Dealer@Example.org' } })
+    const clerk = await AdminClient.at(app)
+    const read = async () => toWords(await clerk.get(`/admin/customers/${user}`))
+    const [own, others] = (await read()).split('Owed on invoice, with another email address')
+    expect(own).toContain('Owed on invoice €315.00')
+    expect([own, others].map((text) => text?.match(/S-\d+/g))).toEqual([['S-000002'], ['S-000001']])
+    await orders.change(id, { to: 'paid', reference: 'a' })
+    expect(await read()).not.toContain('another email address')
+  })
+
   test('may exceed the limit, and their order counts against the address that they enter', async () => {
     const { app, send, owed, buy, list } = await start()
     const body = { lines: [{ sku: 'JACKET', quantity: 4 }], contact, isOnInvoice: true }
@@ -289,7 +303,7 @@ describe('staff', () => {
     const clerk = await AdminClient.at(app)
     expect((await clerk.get(`/admin/orders/${id}`)).text).toContain('value="on-invoice"')
     await clerk.post(`/admin/orders/${id}/payment-method`, { paymentMethod: 'on-invoice', revision: '2' })
-    expect((await readMails(app)).at(-1)!.text).toContain('You pay on invoice.')
+    expect((await readMails(app)).at(-1)!.text).toContain('once you get its invoice')
     const change = async (more: object) =>
       (await send(`orders/${id}/payment-method`, { paymentMethod: 'bank-transfer', ...more }, 'PUT')).json
     expect([(await change({}))['payBy'], await owed()]).toEqual([undefined, 52_500])

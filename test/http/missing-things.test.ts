@@ -63,6 +63,7 @@ const inputs: [RegExp, object][] = [
   [/^POST \/api.*\/customer-groups\//, { emails: ['ada@example.org'] }],
   [/^POST \/api.*\/replay$/, { after: 'oldest' }],
   [/^POST \/api.*\/decline$/, { message: 'No' }],
+  [/^POST \/admin.*\/enabled$/, { enabled: 'true' }],
   [/^POST \/admin.*\/decline$/, { [`message-${unknownOrder}`]: 'No' }],
   [/^POST \/admin\/orders\/:id(\/pack|\/refund)?$/, { status: 'shipped', revision: '1', key: 'k' }],
   [/^POST \/admin\/products\//, { baseVersion: '1', version: '1', to: '1' }],

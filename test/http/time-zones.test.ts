@@ -71,7 +71,10 @@ test.for(['Asia/Kolkata', 'Asia/Kathmandu', 'America/St_Johns', 'Australia/Lord_
       )
     }
     const nowMs = Date.parse(end!) - 1
-    const { hours } = runReport(shop.voter.shop, summaryReport, toSummaryQuery(nowMs, 2, timeZone))
+    const { hours } = runReport(shop.voter.shop, summaryReport, {
+      ...toSummaryQuery(nowMs, 2, timeZone),
+      nowMs,
+    })
     expect(groupByDay(hours, nowMs, 2, timeZone)).toEqual([
       { day: '2027-05-31', placed: 2, total: 2_000 },
       { day: '2027-06-01', placed: 3, total: 3_000 },

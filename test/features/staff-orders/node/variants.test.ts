@@ -189,6 +189,6 @@ test('an exchange does not compare each new line with each returned line', () =>
   const draft = { lines: toLines(toItems(names.slice(200))), exchange: { order: order.id, lines: returns } }
   let reads = 0
   const lines = new Proxy(order.lines, { get: (...read) => ((reads += 1), Reflect.get(...read) as unknown) })
-  expect(listParts(shop.voter.shop, draft, { ...order, lines }, false)).toHaveLength(200)
+  expect(listParts(shop.voter.shop, draft, { ...order, lines }, false, new Map())).toHaveLength(200)
   expect(reads).toBeLessThan(200 * 50)
 })

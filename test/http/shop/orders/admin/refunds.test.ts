@@ -102,7 +102,7 @@ test('a refund is previewed, is applied only once if resubmitted, and appears on
   )
   expect(await show(`${path}/slip`)).toMatch(/Shipping method: Ground[^]*Brass Lamp LAMP 1 /)
   const own = await fetchFrom(app, `/orders/${id}`, { token, headers: { accept: 'text/html' } })
-  expect(toPlainText(own.text)).toMatch(/Paid \$310.89 Refunded \$135.69[^]*Refunded: \$135.69/)
+  expect(toPlainText(own.text)).toMatch(/Refunded: \$135.69[^]*Paid \$310.89 Refunded \$135.69/)
   const csv = await fetchFrom(app, '/api/admin/orders/export', { headers: asAdmin })
   const whole = {
     Discount: '30.90',

@@ -79,12 +79,12 @@ const showPrices = async (session) => {
   sessionStorage.setItem('souk.member-prices', JSON.stringify(known))
 }
 
-const update = () => {
+const updateMemberPrices = () => {
   const session = document.cookie.includes('souk_account=') && /souk_member=(\w+)/.exec(document.cookie)?.[1]
   // Ignore a failure. The page then has the prices for everybody, and the cart has the member's.
   if (session) queue = queue.then(() => showPrices(session)).catch(() => {})
   else for (const element of document.querySelectorAll('.your-price')) element.remove()
 }
-update()
-document.addEventListener('htmx:after:swap', update)
-addEventListener('pageshow', ({ persisted }) => persisted && update())
+updateMemberPrices()
+document.addEventListener('htmx:after:swap', updateMemberPrices)
+addEventListener('pageshow', ({ persisted }) => persisted && updateMemberPrices())

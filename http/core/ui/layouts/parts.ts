@@ -76,7 +76,7 @@ export type PageLocation = {
 }
 
 /** One list in the header's control for the language and the currency. */
-export type LocalChoice = {
+type LocalChoice = {
   /** The code of what the page is in, such as `EN` or `USD`. */
   readonly current: string
   /** The links to the same page in each language or currency. The current one has `aria-current`. */

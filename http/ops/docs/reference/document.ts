@@ -30,9 +30,9 @@ export type Schema = {
 /** The schema of a body, by media type. */
 export type Content = Readonly<Record<string, { readonly schema?: Schema }>>
 /** A header of a response. */
-export type Header = { readonly required?: boolean; readonly schema?: Schema }
+type Header = { readonly required?: boolean; readonly schema?: Schema }
 /** A parameter of a request. */
-export type Parameter = Header & { readonly name: string; readonly in: string }
+type Parameter = Header & { readonly name: string; readonly in: string }
 /** A response of an operation. */
 export type Outcome = {
   readonly description: string

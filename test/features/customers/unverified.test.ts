@@ -146,7 +146,11 @@ describe('proving ownership of an account’s e-mail address', () => {
       const { json } = await fetchFrom(app, '/api/orders', { token: ada.token })
       expect(json['items']).toMatchObject([{ id: inHerName, isMatchedByEmail: true }])
       const shopper = await logIn(app, newPassword)
-      for (const path of ['/account', '/cart', '/checkout'])
+      // The account's page lists the one order that names her address, and so has its lamp.
+      const { text: account } = await shopper.open('/account')
+      expect(account).not.toContain('Mallory')
+      expect(new Set(account.match(/(?<=href="\/orders\/)\w+/g))).toEqual(new Set([inHerName]))
+      for (const path of ['/cart', '/checkout'])
         expect((await shopper.open(path)).text).not.toMatch(/Mallory|Brass Lamp/)
       expect((await fetchFrom(app, '/api/admin/accounts/export', { headers: asAdmin })).text).not.toMatch(
         /mallory/i,

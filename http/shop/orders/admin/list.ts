@@ -45,6 +45,7 @@ import { formatDueDay } from '#http/shop/orders/payment/on-invoice.ts'
 import { orderExportQuery } from '#http/shop/orders/schemas.ts'
 import { orderSheets } from '#http/shop/orders/slots.ts'
 import { normalizeCode } from '#node/shop/discounts/discount.ts'
+import { getAmountDue } from '#node/shop/orders/ledger/ledger.ts'
 import { getConfirmationDeadline, getDeadline } from '#node/shop/orders/ledger/lifecycle.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderSummary } from '#node/shop/orders/reads/summary-schemas.ts'
@@ -223,10 +224,13 @@ function filterForm(filter: FormValues, rates: readonly { readonly name: string 
   ])
 }
 
-/** Renders the time at which an unpaid or unconfirmed order expires, or the day on which its invoice is due. */
-function deadlineHtml({ branding }: AppContext, order: OrderRecord): Html | '' {
+/** Renders the time at which an unpaid or unconfirmed order expires, or what is due on its invoice, and when. */
+function deadlineHtml({ branding, i18n }: AppContext, order: OrderRecord): Html | '' {
   const day = formatDueDay(branding.admin, order)
-  if (day !== undefined) return smallText(t('Due {day}', { day }))
+  if (day !== undefined)
+    return smallText(
+      t('{amount} due {day}', { amount: i18n.money(getAmountDue(order), order.currency), day }),
+    )
   const deadline = getDeadline(order) ?? getConfirmationDeadline(order)
   return deadline === null ? '' : smallText(t('Expires {time}', { time: branding.admin.time(deadline) }))
 }

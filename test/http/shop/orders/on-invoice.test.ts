@@ -333,7 +333,7 @@ describe('staff', () => {
     const clerk = await AdminClient.at(app)
     expect(toWords(await clerk.get('/admin'))).toContain('1 order on invoice is overdue')
     expect(toWords(await clerk.get('/admin/orders?status=&overdue=true'))).toMatch(
-      /S-000001.*Overdue.*Due December 31, 2026/,
+      /S-000001.*Overdue.*\$[\d.]+ due December 31, 2026/,
     )
     await orders.change(shipped, { to: 'paid', reference: 'a' })
     expect(await listOverdue()).toEqual([])

@@ -115,6 +115,7 @@ describe('a customer', () => {
       /Placed \S+ Exchange for order S-000001 Waiting for your payment.* Shipped \S+ Waiting for your return/,
     )
     expect(await open('/orders')).not.toContain('Return requested')
+    expect(await open(`/orders/${id}`)).toMatch(/Order S-000002 replaces 1 × [^.]+ from this order\./)
   })
 
   test('keeps the slip of a refunded item until it has arrived, and no history calls it returned', async () => {

@@ -35,6 +35,9 @@ const isoDigits = digitsByCode({
 /** The codes of the current currencies, in alphabetical order. */
 export const isoCurrencyCodes: readonly string[] = [...isoDigits.keys()].sort()
 
+/** The codes of ISO 4217 that stand for funds and units of account, in which no shopper pays. */
+export const fundsCodes: ReadonlySet<string> = new Set('BOV CHE CHW CLF COU MXV USN UYI UYW XAD'.split(' '))
+
 /**
  * Returns the currency with its ISO 4217 decimal places, or null if the code is unknown, withdrawn or has no
  * minor unit.

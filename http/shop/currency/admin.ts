@@ -3,6 +3,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { html } from 'hono/html'
 import { hasPermission } from '#http/core/auth/roles.ts'
+import type { AppContext } from '#http/core/context.ts'
 import { listLanguages } from '#http/core/languages.ts'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { requireFreshLogin } from '#http/core/routes/fresh-login.ts'
@@ -22,7 +23,7 @@ import { accountInput } from '#http/shop/payments/admin/methods.ts'
 import { prepareAccount } from '#http/shop/payments/settings.ts'
 import type { FurtherCurrency } from '#node/shop/currency/further.ts'
 import { describeChange } from '#util/audit.ts'
-import { isoCurrencyCodes } from '#util/currencies.ts'
+import { fundsCodes, isoCurrencyCodes } from '#util/currencies.ts'
 import { dayMs } from '#util/durations.ts'
 import { endingInput, previewHtml, rateInput } from './rule-form.ts'
 
@@ -79,10 +80,26 @@ function fold<Value>(group: Input<Value>, title: string, hint: string): Input<Va
 const updatesEndings = html`hx-post="${path}/preview?part=ending" hx-trigger="change" hx-sync="this:replace"
 hx-target=".field-ending" hx-select=".field-ending" hx-swap="outerHTML"`
 
+/**
+ * Returns the choice of a currency to add. It offers neither funds codes nor the shop's currencies. It
+ * still accepts them, so that staff learn if a colleague has just added the same currency.
+ */
+function codeInput(input: InputTypes, { node: { currency } }: AppContext) {
+  const select = (codes: readonly string[]) =>
+    input.select(t('Currency'), [['', ''], ...codes.map((code) => [code, nameCurrency(code)] as const)], {
+      attributes: updatesEndings,
+    })
+  const accepted = isoCurrencyCodes.filter((code) => code !== currency.get().code)
+  const offered = accepted.filter((code) => !fundsCodes.has(code) && !currency.findFurther(code))
+  return select(accepted).with({
+    render(form, name) {
+      const shown = accepted.filter((code) => offered.includes(code) || code === form.typed[name])
+      return select(shown).definition.render(form, name)
+    },
+  })
+}
+
 function createInputs(input: InputTypes, { shop, staff, stored }: Edit<{ value: FurtherCurrency } | null>) {
-  const { currency } = shop.node
-  const own = currency.get()
-  const codes = isoCurrencyCodes.filter((code) => code !== own.code)
   const locales = [...listLanguages(shop).map(({ i18n }) => i18n.locale), ...(stored?.value.languages ?? [])]
   const languages = input
     .group(Object.fromEntries(locales.map((locale) => [locale, input.checkbox(nameLanguage(locale))])))
@@ -95,11 +112,7 @@ function createInputs(input: InputTypes, { shop, staff, stored }: Edit<{ value: 
     'Bank transfer is offered only with an account for this currency, which only an owner can change.',
   )
   return {
-    code: stored
-      ? input.hidden().refine(() => stored.value.code)
-      : input.select(t('Currency'), [['', ''], ...codes.map((code) => [code, nameCurrency(code)] as const)], {
-          attributes: updatesEndings,
-        }),
+    code: stored ? input.hidden().refine(() => stored.value.code) : codeInput(input, shop),
     isEnabled: input.checkbox(t('Shoppers can order in this currency')),
     rate: rateInput(input, shop, t('Rate for prices')),
     bookRate: rateInput(input, shop, t('Rate for the books'), bookHint).default(''),

@@ -48,6 +48,15 @@ describe('the form', () => {
     expect((await admin.post(`${path}/new`, typed)).text).toContain('has this currency already')
   })
 
+  test('offers neither the currencies that the shop has nor funds codes', async () => {
+    const { app } = await startShop()
+    const admin = await AdminClient.at(app)
+    await admin.post(`${path}/new`, typed)
+    const { text } = await admin.get(`${path}/new`)
+    const offered = ['USD', 'PLN', 'BOV', 'BOB'].filter((code) => text.includes(`${code} – `))
+    expect(offered).toEqual(['BOB'])
+  })
+
   test('needs only a currency and a rate', async () => {
     const { app } = await startShop()
     const admin = await AdminClient.at(app)

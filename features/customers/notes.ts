@@ -17,7 +17,7 @@ import { createItemsSchema, responseObject, timeField } from '#http/core/routes/
 import { relativeTime } from '#http/core/ui/admin-components.ts'
 import { hiddenWithKey, itemList, paragraph } from '#http/core/ui/components.ts'
 import { blankForm, disclosure, field, section } from '#http/core/ui/forms/fields.ts'
-import { buttonForm, confirmButton } from '#http/core/ui/forms/form-page.ts'
+import { buttonForm, confirmDeletion } from '#http/core/ui/forms/form-page.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { loadPathOrder } from '#http/shop/orders/actions.ts'
@@ -68,7 +68,7 @@ export function notesCard(
   const own = findOwnAuthor(staff)
   const mayDelete = ({ authorId }: Note): boolean => mayWrite && (own === undefined || own === authorId)
   const remove = (note: Note): Html =>
-    confirmButton(
+    confirmDeletion(
       `${path}/${note.id}/delete`,
       [t('Delete'), t('Yes, delete note')],
       t('This can’t be undone.'),

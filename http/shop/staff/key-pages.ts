@@ -10,7 +10,7 @@ import { listTable, pageHead } from '#http/core/ui/admin-lists.ts'
 import { badge, submitButton, textLink, warningNotice } from '#http/core/ui/components.ts'
 import { Editor } from '#http/core/ui/forms/editor.ts'
 import { section, untitledSection, type Content } from '#http/core/ui/forms/fields.ts'
-import { confirmButton } from '#http/core/ui/forms/form-page.ts'
+import { confirmButton, confirmDeletion } from '#http/core/ui/forms/form-page.ts'
 import { getAdminLanguage, msg, t, tHtml, tLink } from '#http/core/ui/i18n/admin.ts'
 import { toLastInstant } from '#http/core/ui/i18n/days.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
@@ -94,7 +94,7 @@ function listHtml(shop: AppContext, form: Html, message: Content): Html {
 
 function keyHtml(shop: AppContext, key: ApiKey, form: Html, message: Content): Html {
   const { name } = key
-  const revokeButton = confirmButton(
+  const revokeButton = confirmDeletion(
     `${keyHref(key)}/revoke`,
     [t('Revoke key'), t('Yes, revoke key')],
     t('The key stops working within a second. {name} will need a new one.', { name }),

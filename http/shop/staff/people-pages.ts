@@ -12,7 +12,13 @@ import { addLink, listTable, pageHead } from '#http/core/ui/admin-lists.ts'
 import { badge, hidden, paragraph, textLink, withDetail } from '#http/core/ui/components.ts'
 import { formatEmail } from '#http/core/ui/email.ts'
 import { checkbox, section, untitledSection, type Content } from '#http/core/ui/forms/fields.ts'
-import { buttonForm, confirmButton, doneNotice, settingsView } from '#http/core/ui/forms/form-page.ts'
+import {
+  buttonForm,
+  confirmButton,
+  confirmDeletion,
+  doneNotice,
+  settingsView,
+} from '#http/core/ui/forms/form-page.ts'
 import { runAction } from '#http/core/ui/forms/submission.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
@@ -186,7 +192,7 @@ function accessHtml({ shop, staff }: AdminVisit, person: Person): Html {
         ),
     sendEmailField(shop),
   )
-  const remove = confirmButton(
+  const remove = confirmDeletion(
     `${path}/${id}/delete`,
     person.joinedAt === null
       ? [t('Revoke invitation'), t('Yes, revoke invitation')]

@@ -12,7 +12,7 @@ import { pageHead } from '#http/core/ui/admin-lists.ts'
 import { hidden, secondaryButton, warningNotice, withDetail, table } from '#http/core/ui/components.ts'
 import { formatEmail } from '#http/core/ui/email.ts'
 import { section, type Content, type Errors, type FormValues } from '#http/core/ui/forms/fields.ts'
-import { buttonForm, confirmButton, doneNotice, settingsView } from '#http/core/ui/forms/form-page.ts'
+import { buttonForm, confirmDeletion, doneNotice, settingsView } from '#http/core/ui/forms/form-page.ts'
 import { renderInputs, type Inputs, type InputValues } from '#http/core/ui/forms/input.ts'
 import { createInputs } from '#http/core/ui/forms/inputs.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
@@ -63,7 +63,7 @@ function passkeysHtml(visit: OwnVisit, nameField: Content): Html {
   const warning = t('You can no longer log in with it, and your other sessions end.')
   const rows = person.passkeys.map(({ id, name, createdAt }) => [
     withDetail(name, relativeTime(shop, createdAt)),
-    confirmButton(`${path}/remove-passkey`, labels, warning, hidden({ id })),
+    confirmDeletion(`${path}/remove-passkey`, labels, warning, hidden({ id })),
   ])
   const content = html`${nameField}${secondaryButton(t('Add a passkey'))}`
   const addForm = passkeyForm(visit, `${path}/add-passkey`, toCreationOptions(shop, person), content)

@@ -81,21 +81,32 @@ export function buttonForm(action: string, label: string, style = '', content: C
 
 /**
  * Renders an action with a confirmation step. A button with `labels[0]` reveals `warning` and the submit
- * button, which has `labels[1]`.
+ * button, which has `labels[1]` and the CSS class `style`.
  */
 export function confirmButton(
   action: string,
   labels: [string, string],
   warning: string,
   fields: Content = '',
+  style: 'secondary' | 'danger' = 'secondary',
 ): Html {
   const content = paragraph(warning)
   return html`<div class="toolbar">
     <details class="confirm">
       <summary role="button" class="secondary outline">${labels[0]}</summary>
-      ${buttonForm(action, labels[1], 'secondary', [fields, content])}
+      ${buttonForm(action, labels[1], style, [fields, content])}
     </details>
   </div>`
+}
+
+/** Like `confirmButton`, for an action that destroys something. Its submit button is red. */
+export function confirmDeletion(
+  action: string,
+  labels: [string, string],
+  warning: string,
+  fields: Content = '',
+): Html {
+  return confirmButton(action, labels, warning, fields, 'danger')
 }
 
 /** Renders the page of a form. */
@@ -119,7 +130,7 @@ export function formPageView(shop: AppContext, frame: Frame, page: FormPage): Vi
   if (page.body !== undefined) return { title, body: page.body(form, message), scripts, styles }
   const remove =
     deleteWarning &&
-    confirmButton(
+    confirmDeletion(
       `${action}/delete`,
       [t('Delete'), t('Yes, delete {noun}', { noun })],
       t(deleteWarning),

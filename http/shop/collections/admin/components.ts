@@ -6,7 +6,7 @@ import { collectionPath } from '#http/core/paths.ts'
 import { breadcrumb, tabs } from '#http/core/ui/admin-components.ts'
 import { pageHead } from '#http/core/ui/admin-lists.ts'
 import { badge, textLink, toolbar } from '#http/core/ui/components.ts'
-import { confirmButton } from '#http/core/ui/forms/form-page.ts'
+import { confirmDeletion } from '#http/core/ui/forms/form-page.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import { withUsages } from '#http/core/ui/usages.ts'
 import type { Collection } from '#node/shop/collections/collection.ts'
@@ -37,7 +37,7 @@ export async function collectionHead(
     { href: `${path}/products`, text: t('Products'), isCurrent: current === 'Products' },
   ]
   const heading = html`${title} ${!published && badge(t('Unpublished'), 'draft')}`
-  const deleteButton = confirmButton(
+  const deleteButton = confirmDeletion(
     `${path}/delete`,
     [t('Delete'), t('Yes, delete collection')],
     await withUsages(

@@ -22,7 +22,7 @@ import {
 } from '#http/core/ui/components.ts'
 import { editPages, toRecordPaths } from '#http/core/ui/forms/editor.ts'
 import { type Choice, type Content, section, untitledSection } from '#http/core/ui/forms/fields.ts'
-import { confirmButton, doneNotice, settingsView, settingsHead } from '#http/core/ui/forms/form-page.ts'
+import { confirmDeletion, doneNotice, settingsView, settingsHead } from '#http/core/ui/forms/form-page.ts'
 import { getAdminLanguage, linkTo, msg, t, tHtml, tLink } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { prepareSettings } from '#http/shop/addresses/tax-places.ts'
@@ -142,7 +142,7 @@ function postalRatesHtml({ postalRates }: CheckoutSettings): Html | '' {
   return html`<section class="box page-head">
     ${paragraph(summary)}
     <div class="needs-write">
-      ${confirmButton(`${path}/import/delete`, [t('Delete'), t('Yes, delete them')], warning)}
+      ${confirmDeletion(`${path}/import/delete`, [t('Delete'), t('Yes, delete them')], warning)}
     </div>
   </section>`
 }

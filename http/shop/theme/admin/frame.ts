@@ -11,7 +11,7 @@ import { defineAsset } from '#http/core/ui/assets/sources.ts'
 import { badge, hidden, itemList, notice, submitButton } from '#http/core/ui/components.ts'
 import { parseFormRevision } from '#http/core/ui/forms/editor.ts'
 import type { Content, FormValues } from '#http/core/ui/forms/fields.ts'
-import { buttonForm, confirmButton, type FormPage } from '#http/core/ui/forms/form-page.ts'
+import { buttonForm, confirmDeletion, type FormPage } from '#http/core/ui/forms/form-page.ts'
 import { attempt } from '#http/core/ui/forms/submission.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
@@ -121,7 +121,7 @@ function draftActions(visit: AdminVisit, tab: Tab, hasForm: boolean): Html {
     names.length === 0
       ? badge(t('Published'), 'active')
       : html`<span class="muted">${t('Unpublished: {parts}', { parts: nameParts(names) })}</span>`
-  const discard = confirmButton(
+  const discard = confirmDeletion(
     '/admin/theme/discard',
     [t('Discard'), t('Yes, discard changes')],
     warning,

@@ -29,7 +29,7 @@ import {
 } from '#http/core/ui/components.ts'
 import { toQueryString, slugify } from '#http/core/ui/format.ts'
 import { type Errors, hasErrors, type FormValues } from '#http/core/ui/forms/fields.ts'
-import { confirmButton } from '#http/core/ui/forms/form-page.ts'
+import { confirmDeletion } from '#http/core/ui/forms/form-page.ts'
 import { msg, t, tHtml, tLink } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { withUsages } from '#http/core/ui/usages.ts'
@@ -83,7 +83,7 @@ async function deleteForm(shop: AppContext, { handle, title, catalogVersion }: P
   const effect = t('This removes the product from the shop. Existing orders are not affected.')
   const warning = await withUsages(shop, { kind: 'products', handle }, effect)
   const fields = hiddenWithKey({ version: String(catalogVersion) })
-  return confirmButton(
+  return confirmDeletion(
     `${productHref(handle)}/delete`,
     [t('Delete'), t('Delete {title}', { title })],
     warning,

@@ -92,7 +92,8 @@ export function imageSection(images: readonly Image[], error = ''): Html {
     </ol>
     <div class="drop">
       <label
-        >${t('Add images')} ${smallText(t('or drop them anywhere on this page'), 'hint')}
+        ><span class="choose">${t('Add images')}</span>
+        ${smallText(t('or drop them anywhere on this page'), 'hint')}
         <input type="file" name="files" accept="${imageTypes.join()}" multiple
       /></label>
       <button

@@ -16,7 +16,7 @@ const placeholderUrl = '/drawings/placeholder.svg'
 const findImage = (value) => form.elements[`picture.${value}.src`]?.closest('li')?.querySelector('img')
 
 /**
- * Shows the chosen image beside a variant's name.
+ * Shows the chosen image beside a variant's name, or else the product's first image, as the storefront does.
  * @param {HTMLSelectElement} select
  */
 function showImage(select) {
@@ -24,8 +24,9 @@ function showImage(select) {
   if (!preview) return
   preview.dataset.own ??= preview.src
   const chosen = findImage(select.value)?.src
+  const first = form.querySelector('.images ol')?.querySelector('img')?.src
   preview.removeAttribute('srcset')
-  preview.src = chosen ?? (select.value === '' ? placeholderUrl : preview.dataset.own)
+  preview.src = chosen ?? (select.value === '' ? (first ?? placeholderUrl) : preview.dataset.own)
 }
 
 /**

@@ -73,12 +73,13 @@ function badgesHtml(list: List, [, variant]: Row): Html {
 function rowHtml(list: List, row: Row): Html {
   const [, variant] = row
   const name = nameVariant(variant)
+  const image = variant.image || list.draft.images[0]?.src
   const groups = listFieldGroups(list, row)
   const isBlank = variant.id === null && variant.values.every((value) => value === null)
   const isOpen = isBlank || variant.remove !== '' || groups.some(({ hasError }) => hasError)
   return html`<fieldset class="variant-row" data-row aria-label="${name}">
     <div class="variant-name inline">
-      ${productImage(variant.image, '', 'thumbnail')}<span>${strongText(name)} ${badgesHtml(list, row)}</span>
+      ${productImage(image, '', 'thumbnail')}<span>${strongText(name)} ${badgesHtml(list, row)}</span>
     </div>
     ${[priceField, stockField, skuField, releaseField].map((render) => render(list, row))}
     <details ${isOpen && 'open'}>

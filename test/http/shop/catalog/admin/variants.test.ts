@@ -111,6 +111,19 @@ const anyProduct = fc
     })
   })
 
+test('a variant without an image shows the product’s first image', async () => {
+  const { app } = await startShop()
+  const clerk = await AdminClient.at(app)
+  const fields = { op: 'replace', handle: 'tee', fields: tee }
+  await app.node.catalog.change([productChangeSchema.parse(fields)], 'test')
+  const { text } = await clerk.get(path)
+  const shown = Array.from(
+    text.matchAll(/class="variant-name inline">\s*<img\s+src="([^"]+)"/g),
+    ([, src]) => src,
+  )
+  expect(shown).toEqual(['own', 'b', 'a'].map((name) => `https://old.example/${name}.jpg`))
+})
+
 test('saving an unedited product form changes nothing, even after pressing "Update variants"', async () => {
   const { put, open, read } = await setUp()
   await fc.assert(

@@ -26,10 +26,12 @@ import {
   paragraph,
   postForm,
   submitButton,
+  table,
   textLink,
   toolbar,
   valueButton,
   warningNotice,
+  withDetail,
 } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import { untitledSection, type Content, type FormValues } from '#http/core/ui/forms/fields.ts'
@@ -38,10 +40,12 @@ import { t } from '#http/core/ui/i18n/admin.ts'
 import { translateMessage } from '#http/core/ui/i18n/errors.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { countProducts, toProductQuery } from '#http/shop/catalog/actions.ts'
-import { productFilterQuery, type ProductFilter } from '#http/shop/catalog/filter.ts'
+import { listMatchingHandles, productFilterQuery, type ProductFilter } from '#http/shop/catalog/filter.ts'
 import { productLink } from '#http/shop/catalog/paths.ts'
+import type { Product } from '#node/shop/catalog/product.ts'
 import { hasErrorCode } from '#util/errors.ts'
 import { invalidRequest } from '#util/field-errors.ts'
+import type { Handle } from '#util/ids.ts'
 import { type BulkReport, applyBulkChange, bulkBody } from './actions.ts'
 import { bulkPath } from './bar.ts'
 import { actions, inputNames, type Action, type Typed } from './choices.ts'
@@ -189,12 +193,38 @@ function previewView(step: Step, report: BulkReport): View {
   )
 }
 
-function resultView(step: Step, report: BulkReport): View {
+/** The first products of a selection, and how many it has. */
+type Selected = { readonly first: readonly Product[]; readonly count: number }
+
+/** Reads the selected products. Call it before the change, after which they may no longer be found. */
+async function readSelected({ shop, selection }: Step): Promise<Selected> {
+  const handles =
+    'handles' in selection ? selection.handles : await listMatchingHandles(shop, selection.filter)
+  const first = handles
+    .slice(0, previewRowsMax)
+    .flatMap((handle) => shop.node.catalog.product(handle as Handle) ?? [])
+  return { first, count: handles.length }
+}
+
+/** Renders the products that were not skipped. A deleted product has no page to link to. */
+function doneHtml({ first, count }: Selected, { rejected, deleted }: BulkReport): Html | '' {
+  const skipped = new Set(rejected.map(({ handle }) => handle))
+  const rows = first
+    .filter(({ handle }) => !skipped.has(handle))
+    .map(({ handle, title }) => [
+      withDetail(deleted === undefined ? productLink(handle, title) : title, handle),
+    ])
+  if (rows.length === 0) return ''
+  return table('list', [t('Product')], count > previewRowsMax ? [...rows, ['…']] : rows)
+}
+
+function resultView(step: Step, report: BulkReport, selected: Selected): View {
   return toView(
     step,
     t('{action}: done', { action: t(step.action.label) }),
     notice(describeCounts(report, false)),
     paragraph(buttonLink(step.listHref, t('Back to products'))),
+    doneHtml(selected, report),
     skippedHtml(report),
     warningTable(report, false),
   )
@@ -212,8 +242,10 @@ async function runStep(step: Step): Promise<View> {
     skipsFree: free === undefined ? !dryRun : free === 'skip',
     ...(!dryRun && { catalogVersion: Number(version) }),
   }
-  const report = await applyBulkChange(shop, check(bulkBody, wanted, 'form'), { dryRun, key, by: staff.name })
-  if (!dryRun) return resultView(step, report)
+  const body = check(bulkBody, wanted, 'form')
+  const selected = dryRun ? null : await readSelected(step)
+  const report = await applyBulkChange(shop, body, { dryRun, key, by: staff.name })
+  if (selected !== null) return resultView(step, report, selected)
   return free === undefined && report.madeFree
     ? questionView(step, report.madeFree)
     : previewView(step, report)

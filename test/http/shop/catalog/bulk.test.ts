@@ -312,7 +312,7 @@ describe('the pages of a bulk change', () => {
     expect(await post({ free: 'skip' })).toContain('0 products to update, 1 skipped.')
     expect(await post({ version: '3' })).toContain('0 products updated, 1 skipped.')
     const confirmation = readFormFields(await post({ free: 'allow' }), 'confirm-form row')
-    expect(await post(confirmation)).toContain('1 product updated.')
+    expect(await post(confirmation)).toMatch(/1 product updated\.[^]*<td><a href="\/admin\/products\//)
   })
 
   test('refuse a filter that they don’t know, instead of changing more products', async () => {

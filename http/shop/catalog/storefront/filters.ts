@@ -65,6 +65,16 @@ export function parseTypedFilters(query: FormValues, currency: Currency) {
 }
 
 /**
+ * Corrects the bounds `minPrice` and `maxPrice` of a URL like typed prices: it lowers them to the highest
+ * price that a product can have, and swaps a reversed range. Any other text stays as it is.
+ */
+export function correctPriceBounds(query: FormValues): FormValues {
+  const names = ['minPrice', 'maxPrice'].filter((name) => /^\d+$/.test(query[name] ?? ''))
+  const bounds = names.map((name) => Math.min(Number(query[name]), priceAmountMax)).toSorted((a, b) => a - b)
+  return { ...query, ...Object.fromEntries(names.map((name, index) => [name, String(bounds[index])])) }
+}
+
+/**
  * Converts a typed price to minor units, and lowers it to the highest price that a product can have. Accepts both
  * `€1,000.50` and `1.000,50 €`, but no other currency.
  */

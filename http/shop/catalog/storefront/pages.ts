@@ -52,6 +52,7 @@ import {
   activeFilters,
   facetPanel,
   removalLink,
+  correctPriceBounds,
   parseTypedFilters,
   toFilter,
   toFilterHref,
@@ -169,7 +170,7 @@ function readListQuery({ shop, query: given, queries }: SharedVisit) {
   const options = option.length > 0 && { option: option.slice(0, optionValuesMax) }
   const { q: typed = '' } = given
   const q = truncate(typed, queryTextLengthMax)
-  const { params, isPriceInvalid } = parseTypedFilters({ ...given, q }, currency)
+  const { params, isPriceInvalid } = parseTypedFilters({ ...correctPriceBounds(given), q }, currency)
   const { i18n } = shop
   const problems = [
     isPriceInvalid && i18n.t('catalog.priceInvalid'),

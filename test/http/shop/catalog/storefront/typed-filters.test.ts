@@ -4,6 +4,9 @@ import { fetchFrom, stockedShop } from '#test/fixtures/shop.ts'
 test.each([
   ['from=200&to=100', '$100.00 – $200.00', true],
   ['from=100&to=99999999999', '$100.00 – ', true],
+  ['minPrice=20000&maxPrice=10000', '$100.00 – $200.00', true],
+  ['minPrice=10000&maxPrice=99999999999999999999', '$100.00 – ', true],
+  ['minPrice=99999999999', 'No products match', false],
   ['from=99999999999', 'No products match', false],
 ])('the typed price filter %s shows %j', async (query, shown, hasLamp) => {
   const { app } = await stockedShop()

@@ -89,6 +89,7 @@ const adminPaths = [
   '/admin/discounts',
   '/admin/discounts/new',
   '/admin/pages',
+  '/admin/pages?add=true',
   '/admin/legal',
   '/admin/snippets',
   '/admin/snippets/new',

@@ -9,7 +9,7 @@ import { createClient, listErrors, openAdmin } from './quotes/clients.ts'
 describe('adding what exists', () => {
   const kinds = [
     ['/admin/add-collection', { title: 'Sale', type: 'manual' }],
-    ['/admin/pages', { title: 'About' }],
+    ['/admin/pages?add=true', { title: 'About' }],
     ['/admin/vendors/new', { name: 'Acme' }],
   ] as const
 

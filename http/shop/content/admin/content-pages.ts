@@ -4,13 +4,13 @@ import { largeForm } from '#http/core/limits.ts'
 import type { AdminVisit } from '#http/core/routes/admin-page.ts'
 import { check, pathParameter } from '#http/core/routes/input.ts'
 import { breadcrumb } from '#http/core/ui/admin-components.ts'
-import { pageHead } from '#http/core/ui/admin-lists.ts'
-import { badge, submitButton, table, textLink, toolbar } from '#http/core/ui/components.ts'
+import { addLink, listTable, pageHead } from '#http/core/ui/admin-lists.ts'
+import { badge, textLink, toolbar } from '#http/core/ui/components.ts'
 import { findUnsupportedMarkup } from '#http/core/ui/description/unsupported.ts'
 import { slugify } from '#http/core/ui/format.ts'
 import { Editor } from '#http/core/ui/forms/editor.ts'
 import type { Content } from '#http/core/ui/forms/fields.ts'
-import { type FormPage, settingsHead } from '#http/core/ui/forms/form-page.ts'
+import type { FormPage } from '#http/core/ui/forms/form-page.ts'
 import type { InputTypes } from '#http/core/ui/forms/inputs.ts'
 import { paginate } from '#http/core/ui/forms/record-pages.ts'
 import { msg, t, tLink } from '#http/core/ui/i18n/admin.ts'
@@ -77,7 +77,7 @@ async function editLayout({ shop }: AdminVisit, page: ContentPage): Promise<Omit
     <details class="confirm">
       <summary role="button" class="secondary outline">${t('Delete')}</summary>
       <p>${warning}</p>
-      <button class="secondary" name="remove" value="true" formnovalidate>${t('Yes, delete page')}</button>
+      <button class="danger" name="remove" value="true" formnovalidate>${t('Yes, delete page')}</button>
     </details>`
   return { title: page.title, isWide: true, head, buttons }
 }
@@ -95,13 +95,23 @@ function listLayout(visit: AdminVisit): Omit<FormPage, 'fields'> {
     'Add pages such as a shipping and return policy, a legal notice or a privacy policy. The shop’s footer links to the first 20, and to all legal texts. Under <a>Legal</a>, choose which page holds which legal text.',
     '/admin/legal',
   )
-  const body = (form: Html, message: Content) =>
-    html`${settingsHead(shop, listPath)}
+  const add = addLink(`${listPath}?add=true`, t('Add {noun}', { noun: t('page') }))
+  const list = listTable('list', [t('Page'), t('Status'), 'URL'], rows, t('Nothing here yet.'))
+  const body = (_form: Html, message: Content) =>
+    html`${pageHead(t('Pages'), add)} ${message}
       <p>${intro}</p>
-      ${message} ${rows.length > 0 && table('list', [t('Page'), t('Status'), 'URL'], rows)} ${links}
-      <h2>${t('New page')}</h2>
-      ${form}`
-  return { title: t('Pages'), buttons: submitButton(t('Save')), body }
+      ${list} ${links}`
+  return { title: t('Pages'), body }
+}
+
+/**
+ * Returns the list, or the form for a new page if the URL asks for that form or it has been submitted.
+ * Both share a path, because `/admin/pages/new` belongs to the page with the handle `new`.
+ */
+function listOrAddLayout(visit: AdminVisit): Omit<FormPage, 'fields'> {
+  const { req } = visit.context
+  const isAdding = req.method === 'POST' || (req.query('add') ?? req.query('legal')) !== undefined
+  return isAdding ? { title: t('New page'), listLabel: t('Pages'), isWide: true } : listLayout(visit)
 }
 
 /**
@@ -153,7 +163,7 @@ const editor = new Editor({
         throw notFound('there is no such page')
     }),
   layout: async (fields, edit) => ({
-    ...(edit.stored ? await editLayout(edit, edit.stored.value) : listLayout(edit)),
+    ...(edit.stored ? await editLayout(edit, edit.stored.value) : listOrAddLayout(edit)),
     fields: html`<div class="box">${Object.values(fields)}</div>`,
   }),
 })

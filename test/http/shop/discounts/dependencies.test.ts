@@ -81,7 +81,7 @@ test('a link to a page or a collection that the shop lacks is shown only once it
 test('a deletion names the codes and menus that use the thing, and leaves no link to it in the shop', async () => {
   const { app, clerk, fill, products, readList } = await openGiftShop()
   await createClient(app, 'collections')('PUT', '/sale', { title: 'Sale', products: ['lamp'] })
-  await fill('/admin/pages', { title: 'About' })
+  await fill('/admin/pages?add=true', { title: 'About' })
   await fill('/admin/discounts/new', { code: 'TEN', type: 'percent', percent: '10', 'collection.sale': 'on' })
   const hrefs = ['/collections/sale?sort=price', '/pages/about', '/products/vase', '/products/lamp']
   const links = hrefs.map((href) => ({ label: 'Link', href }))

@@ -160,7 +160,7 @@ export const memberPriceRoutes = [
         'List what the user pays for one unit as a member of a customer group, where that is less than `price`',
       cost: { ...costs.remote, ms: 5 },
       isTranslated: true,
-      query: z.strictObject({
+      query: z.object({
         products: productsField.openapi({
           type: 'string',
           description: `Up to ${productsMax} handles, separated by commas`,

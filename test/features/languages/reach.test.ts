@@ -165,7 +165,7 @@ test('the OpenAPI document describes every field of each translated response', a
         .replace('{handle}', path.includes('/collections/') ? 'picks' : 'shirt')
         .replace('{name}', 'about')
         .replace('{id}', order)
-      const wanted = { q: 'shirt', facets: 'true', language: 'fr' }
+      const wanted = { q: 'shirt', facets: 'true', products: 'shirt', language: 'fr' }
       const query = Object.entries(wanted).filter(([key]) => parameters.some(({ name }) => name === key))
       const isKeyed = path === '/api/orders'
       const { status, json } = await fetchFrom(app, `${url}?${new URLSearchParams(query).toString()}`, {

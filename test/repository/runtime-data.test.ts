@@ -44,6 +44,7 @@ test('replicated modules import time zone rules only in the files that run befor
   expect(findFiles(isSimulated, /\/temporal\.ts'/)).toEqual([
     'node/shop/invoices/month-report.ts',
     'node/shop/invoices/retention.ts',
+    'node/shop/orders/on-invoice/due-day.ts',
     'node/shop/quotes/today.ts',
     'node/shop/quotes/validation.ts',
   ])

@@ -4,7 +4,8 @@ import { chunk } from 'es-toolkit/array'
 import type { Reader, Steps } from '#node/core/state/reports/report.ts'
 import { dueMethod, methodField, valueOf } from '#node/shop/orders/stored-order.ts'
 import type { LogIndex, OrderId } from '#util/ids.ts'
-import { hasPassed, readInvoiceDue } from './invoice-due.ts'
+import { hasPassed } from './due-day.ts'
+import { readInvoiceDue } from './invoice-due.ts'
 
 /** How many invoices one step reads (about 20 ms). */
 const ordersPerStep = 250

@@ -2,9 +2,9 @@
 
 import type { Reader } from '#node/core/state/reports/report.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
-import { Temporal } from '#util/temporal.ts'
 
-type InvoiceDue = NonNullable<OrderRecord['invoiceDue']>
+/** An invoice is due `days` calendar days after the instant `from`. */
+export type InvoiceDue = NonNullable<OrderRecord['invoiceDue']>
 
 // An invoice without a due date was issued as paid. What is owed again, as after a returned debit, is due at once.
 const dueSql = `SELECT ifnull(json ->> '$.due.from', issued_at) AS "from", ifnull(json ->> '$.due.days', 0) AS days,
@@ -24,14 +24,4 @@ export function readInvoiceDue(
 export function withInvoiceDue(reader: Reader, order: OrderRecord): OrderRecord {
   const invoiceDue = order.isOnInvoice && readInvoiceDue(reader, order)
   return invoiceDue ? { ...order, invoiceDue } : order
-}
-
-/** Returns the start of the due day. */
-export function toDueTime({ from, days, timeZone }: InvoiceDue): Temporal.ZonedDateTime {
-  return Temporal.Instant.from(from).toZonedDateTimeISO(timeZone).add({ days }).startOfDay()
-}
-
-/** Returns whether the due day has ended. */
-export function hasPassed(due: InvoiceDue, nowMs: number): boolean {
-  return toDueTime(due).add({ days: 1 }).startOfDay().epochMilliseconds <= nowMs
 }

@@ -1,0 +1,14 @@
+/** Finds the day on which an invoice is due. That needs the rules of time zones, so only reads may use this file. */
+
+import { Temporal } from '#util/temporal.ts'
+import type { InvoiceDue } from './invoice-due.ts'
+
+/** Returns the start of the due day. */
+export function toDueTime({ from, days, timeZone }: InvoiceDue): Temporal.ZonedDateTime {
+  return Temporal.Instant.from(from).toZonedDateTimeISO(timeZone).add({ days }).startOfDay()
+}
+
+/** Returns whether the due day has ended. */
+export function hasPassed(due: InvoiceDue, nowMs: number): boolean {
+  return toDueTime(due).add({ days: 1 }).startOfDay().epochMilliseconds <= nowMs
+}

@@ -104,6 +104,7 @@ export const subjects: Labels = {
   addresses: msg('Addresses'),
   invoices: msg('Invoices'),
   withdrawals: msg('Withdrawals'),
+  returns: msg('Returns'),
   subscribers: msg('Subscribers'),
   'mailing-list': msg('Mailing list'),
   'month-end': msg('Month-end'),

@@ -66,3 +66,8 @@ export function classifyListing({ group, isErased }: Listing, target: GroupId): 
   if (group === null) return isErased ? 'erased' : 'added'
   return group === target ? 'unchanged' : 'moved'
 }
+
+/** What adding addresses would do, with each address that would leave another group. */
+export type MembersPreview = AddedCounts & {
+  readonly moves: { readonly email: string; readonly from: GroupId }[]
+}

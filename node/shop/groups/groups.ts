@@ -16,6 +16,7 @@ import {
   type GroupFields,
   type GroupId,
   type Listing,
+  type MembersPreview,
   type Membership,
 } from './group.ts'
 import type { GroupRows } from './groups-table.ts'
@@ -26,11 +27,6 @@ const membershipTimeoutMs = 2_000
 
 /** A listed address. It gets the group's prices only if an account has verified it. */
 type Member = { readonly email: string; readonly isVerified: boolean }
-
-/** What adding addresses would do, with each address that would leave another group. */
-export type MembersPreview = AddedCounts & {
-  readonly moves: { readonly email: string; readonly from: GroupId }[]
-}
 
 /**
  * Reads and changes the groups and their members. Every node has the groups, but only voters have the

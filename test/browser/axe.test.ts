@@ -204,7 +204,7 @@ describe('the accessibility checker (axe) and the browser console', needs(chromi
     await page.click('#order')
     await page.waitForURL(`${paymentUrl}**`)
     await page.goto('/orders')
-    const order = (await page.getAttribute('main table a', 'href')) ?? ''
+    const order = (await page.getAttribute('.order-list a', 'href')) ?? ''
     await look([order, `${order}?new=true`, `${order}?new=true&paying=1`])
     await logInToAdmin(page)
     await look([

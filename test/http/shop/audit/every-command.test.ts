@@ -194,6 +194,11 @@ test('every kind of audited command adds a readable entry to the audit log that 
       await submit('member.declare', { member: other })
       await submit('member.remove', { id: other.id })
     },
+    'customer-group.put': { fields: { id: 'club', name: 'Club' } },
+    'customer-group.add-members': { group: 'club', emailKeys: ['a@b.test'] },
+    'customer-group.remove-members': { group: 'club', emailKeys: ['a@b.test'] },
+    'customer-group.erase-member': { id: orderId(8) },
+    'customer-group.delete': { id: 'club' },
     'subscribers.import': {
       wording: 'Old shop',
       addresses: [

@@ -139,7 +139,7 @@ test('lines that alternate among large products read each once, and parse none',
   ).toBe(3)
   await app.node.orders.change(id, { to: 'shipped' })
   // The form needs the lines, the ids of the other variants, and the titles of those that it offers.
-  expect(await visit(`/fr/orders/${id}/return`, 'Tapis – 150 cm')).toBe(9)
+  expect(await visit(`/fr/orders/${id}/return`, 'Échange contre 150 cm')).toBe(9)
 })
 
 test('lines of many distinct products can yield to the event loop before each product', async () => {

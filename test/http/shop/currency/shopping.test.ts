@@ -47,7 +47,7 @@ describe('choosing a currency', () => {
     async ([path, menu, part]) => {
       const app = await start()
       const { text } = await fetchFrom(app, path)
-      const [link] = listLinks(new RegExp(`<nav class="${menu}"[^]*?</nav>`).exec(text)![0], part)
+      const [link] = listLinks(new RegExp(`<div class="${menu}"[^]*?</div>`).exec(text)![0], part)
       expect(link).toContain('sort=price')
       expect(link!.startsWith('/pl/')).toBe(menu === 'languages' || path.startsWith('/pl/'))
       expect([text, (await fetchFrom(app, link!)).text].map(listCards)).toEqual([['mug'], ['mug']])

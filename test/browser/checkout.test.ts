@@ -176,7 +176,7 @@ describe('the checkout', needs(chromium), () => {
     expect(await findings(page)).toEqual([])
     await page.click('#remove-code')
     await page.waitForSelector('#cart #total:text-is("$58.90")')
-    await page.evaluate('history.go(-2)')
+    await page.evaluate('history.back()')
     await expectTotal(page, '$58.90')
   })
 

@@ -109,7 +109,7 @@ async function buy(
   expect(text.match(/3 × /g)).toHaveLength(productsCount)
   await isBack
   await page.goto(`${cluster.shop}/orders`)
-  expect(await page.locator('main tbody tr').count()).toBe(1)
+  expect(await page.locator('.order-list > li').count()).toBe(1)
   expect(failures).toEqual([])
   await page.context().close()
 }

@@ -147,10 +147,9 @@ function buyForm(
     </button>
   </noscript>`
   const saleBadge = findFormerPrice(variant) && badge(i18n.t('product.sale'), 'sale')
+  const data = html`data-product="${product.handle}" data-variant="${variant.id}"`
   return html`<div class="inline">
-      <p class="price" aria-live="polite" data-product="${product.handle}" data-variant="${variant.id}">
-        ${variantPrice(i18n, variant)}
-      </p>
+      <p class="price" aria-live="polite" ${data}>${variantPrice(i18n, variant)}</p>
       ${saleBadge}
     </div>
     ${saleNotes(shop, variant)} ${productNotes(shop, variant, shipsFree)}

@@ -121,10 +121,10 @@ export class CustomerService {
 
   /**
    * Marks an account's e-mail address as verified. `since` is the account's `sessionsSince` from the
-   * verification link.
+   * verification link. It waits for this node's rows, from which the next page reads a group's membership.
    * @throws `forbidden` if the account's sessions were revoked after the link was issued
    */
   async verifyEmail(user: UserId, since: LogIndex): Promise<void> {
-    await this.#context.log.submit(verifyEmail, { user, since })
+    await this.#context.log.submit(verifyEmail, { user, since }, { waitLocal: true })
   }
 }

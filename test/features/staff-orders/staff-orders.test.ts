@@ -101,7 +101,9 @@ test('the API creates, edits and exchanges an order, and the customer gets one e
   expect(refund).not.toContain('$88.00')
   const { pathname, search } = new URL(/http\S+\?token=\S+/.exec(refund)![0])
   const page = (await followLink(app, pathname + search)).text.replace(/(<[^>]+>|\s)+/g, ' ')
-  expect(page).toMatch(/order S-000002: 1 × .* Paid \$93.00 Used for an exchange \$44.00 Refunded \$44.00/)
+  expect(page).toMatch(
+    /Order S-000002 replaces 1 × .* Paid \$93.00 Used for an exchange \$44.00 Refunded \$44.00/,
+  )
 })
 
 test('the order form saves only with a delivery address and the current total, and a double submission saves once', async () => {

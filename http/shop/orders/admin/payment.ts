@@ -47,7 +47,7 @@ import {
 import { getDeadline } from '#node/shop/orders/ledger/lifecycle.ts'
 import { listVoidable } from '#node/shop/orders/ledger/references.ts'
 import { listTenders } from '#node/shop/orders/ledger/tenders.ts'
-import { planEntryVoid, planMoneyVoid } from '#node/shop/orders/ledger/voids.ts'
+import { planEntryVoid, planMoneyVoid, sumChargedBack } from '#node/shop/orders/ledger/voids.ts'
 import { referenceLengthMax, type OrderRecord } from '#node/shop/orders/order.ts'
 import type { PaymentMethod } from '#node/shop/orders/payment-methods.ts'
 import { isPaidAtGateway, type PaymentRecord } from '#node/shop/payments/payment.ts'
@@ -191,6 +191,7 @@ function ledgerHtml({ i18n }: AppContext, order: OrderRecord): Html[] {
   const { balance } = getExpectedLedger(order)
   const money = createMoneyFormat(i18n, order)
   const cancelled = credited - sumCredits(order)
+  const chargedBack = sumChargedBack(order)
   const { total } = getCurrent(order)
   const original = getEditedTotal(order)
   const rows = factList('totals', [
@@ -203,7 +204,8 @@ function ledgerHtml({ i18n }: AppContext, order: OrderRecord): Html[] {
       offset > 0 ? t('From returned items') : t('Used for an exchange'),
       money(Math.abs(offset)),
     ],
-    refunded !== 0 && [t('Refunded'), money(refunded)],
+    refunded !== chargedBack && [t('Refunded'), money(refunded - chargedBack)],
+    chargedBack !== 0 && [t('Charged back'), money(chargedBack)],
     refunding !== 0 && [t('Refund pending'), money(refunding)],
     writtenOff !== 0 && [t('Written off'), money(writtenOff)],
   ])
@@ -355,9 +357,12 @@ function describePayment(order: OrderRecord): string {
     return t('A refund is on its way.')
   const other = findOffsetRecipient(order)
   if (other && isSale(order.status) && getCashLedger(order).offset === 0) return t(paymentMessages.paid)
-  return other
-    ? t('Money has moved to order {number}. Nothing was refunded here.', other)
-    : t(paymentMessages[payment])
+  if (other) return t('Money has moved to order {number}. Nothing was refunded here.', other)
+  if (payment === 'refunded' && sumChargedBack(order) > 0)
+    return t('The payment has gone back to the customer.')
+  if (payment === 'partially-refunded' && sumChargedBack(order) > 0)
+    return t('Part of the payment has gone back to the customer.')
+  return t(paymentMessages[payment])
 }
 
 /** Returns how an order is paid, or ''. An online payment has its provider's name, also while it is processed. */

@@ -25,6 +25,7 @@ import { sumCards } from '#node/shop/orders/ledger/gift-cards.ts'
 import { hasHold } from '#node/shop/orders/ledger/holds.ts'
 import { getAmountDue, getCashLedger, getLedger, isAborted } from '#node/shop/orders/ledger/ledger.ts'
 import { getOrderAtRevision } from '#node/shop/orders/ledger/state-machine.ts'
+import { sumChargedBack } from '#node/shop/orders/ledger/voids.ts'
 import { withLineMetadata } from '#node/shop/orders/metadata.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import {
@@ -173,7 +174,9 @@ const refunded: Report<'refunded'> = (shop, order, number, event) => {
   // Send no email if a gateway reports a refund that may duplicate one that staff have recorded. The customer
   // may already have had an email about that money.
   if (by === 'system' && hasHold(order, 'possible-duplicate')) return null
-  const before = getCashLedger(getOrderAtRevision(order, index))
+  const earlier = getOrderAtRevision(order, index)
+  const before = getCashLedger(earlier)
+  const refundedBefore = before.refunded - sumChargedBack(earlier)
   const returned = (credit?.lines ?? []).flatMap(({ line, quantity }) =>
     quantity === 0
       ? []
@@ -182,7 +185,7 @@ const refunded: Report<'refunded'> = (shop, order, number, event) => {
   // Nobody gets the share of a closed card that staff keep, so the email does not count it as refunded.
   const kept = sumCards({ giftCards: event.giftCards?.filter(({ isKept }) => isKept) })
   if (kept > 0 && kept === amount) return null
-  const sum = i18n.money(before.refunded + amount - kept, currency)
+  const sum = i18n.money(refundedBefore + amount - kept, currency)
   const toCards = sumCards(event)
   const remarks = [
     toCards > 0 && toCards < amount
@@ -190,7 +193,7 @@ const refunded: Report<'refunded'> = (shop, order, number, event) => {
       : '',
     isAborted(before.status, status) && !hasShipment(order) ? i18n.t('mail.refunded.cancelled') : '',
     credit?.fee ? i18n.labeled(i18n.t('sheet.fee'), i18n.money(credit.fee, currency)) : '',
-    before.refunded > 0 ? i18n.t('mail.refunded.sum', { amount: sum }) : '',
+    refundedBefore > 0 ? i18n.t('mail.refunded.sum', { amount: sum }) : '',
   ]
   const values = { number, amount: i18n.money(amount - kept, currency) }
   return {

@@ -48,6 +48,7 @@ import { getCashLedger, isOpenStatus, isSale, isUnpaid } from '#node/shop/orders
 import { isExpired } from '#node/shop/orders/ledger/lifecycle.ts'
 import { countPlaces } from '#node/shop/orders/ledger/places.ts'
 import { getOrderAtRevision } from '#node/shop/orders/ledger/state-machine.ts'
+import { sumChargedBack } from '#node/shop/orders/ledger/voids.ts'
 import type { OrderRecord, OrderLine } from '#node/shop/orders/order.ts'
 import {
   listUndeliveredLines,
@@ -240,11 +241,13 @@ export function listBalance(
       value,
     }))
   }
+  const chargedBack = sumChargedBack(order)
   const rows = [
     ...row('order.cancelled', credited - sumCredits(order), '−'),
     ...transferRows('paid', paid),
     ...row(offset > 0 ? 'pay.fromReturn' : 'pay.forExchange', offset),
-    ...transferRows('refunded', refunded),
+    ...transferRows('refunded', refunded - chargedBack),
+    ...row('order.chargeback', chargedBack),
     ...row('order.written-off', writtenOff),
   ]
   if (balance > 0 && !isAsking) return { rows, due: [] }

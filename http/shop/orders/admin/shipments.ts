@@ -304,7 +304,8 @@ export async function shipCard(
 /** Renders the form that records a pickup as collected, after what staff must settle first. */
 export function pickupCard({ shop, staff }: AdminVisit, order: OrderRecord): Html | '' {
   if (!awaitsPickup(order) || !canChange(staff, 'shipped')) return ''
-  const due = getAmountDue(order)
+  // An order on invoice is handed over unpaid.
+  const due = order.isOnInvoice ? 0 : getAmountDue(order)
   const amount = shop.i18n.money(due, order.currency)
   const button = html`<button formaction="${orderHref(order.id)}/collect">${t('Mark as collected')}</button>`
   const lines = pickLines(order, toLineUnits(countPlaces(order).atCounter))

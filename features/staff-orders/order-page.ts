@@ -23,10 +23,13 @@ import { fromMethodChoice, toMethodChoice } from '#http/shop/orders/payment/on-i
 import { listWaysToPay } from '#http/shop/orders/payment/provider.ts'
 import { formatRevision } from '#http/shop/orders/serializers.ts'
 import type { AdminOrder } from '#http/shop/orders/slots.ts'
+import { toBookAmount } from '#node/shop/currency/conversion.ts'
 import { isCancelledExchange, listExchanges } from '#node/shop/orders/ledger/exchanges.ts'
+import { getAmountDue } from '#node/shop/orders/ledger/ledger.ts'
 import { isUndoneExchange } from '#node/shop/orders/ledger/lifecycle.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { listOfferedMethods } from './actions.ts'
+import { creditNotice } from './credit.ts'
 import {
   findEditProblem,
   findExchangeProblem,
@@ -62,7 +65,7 @@ function requestMenu({ shop }: AdminVisit, order: OrderRecord): Html | '' {
 }
 
 /** Renders the form that changes how an unpaid order will be paid, if there is another way. */
-function methodMenu({ shop }: AdminVisit, order: OrderRecord): Html | '' {
+async function methodMenu({ shop }: AdminVisit, order: OrderRecord): Promise<Html | ''> {
   const choices = listOfferedMethods(shop, order)
     .filter((method) => method !== toMethodChoice(order, order.paymentMethod))
     .filter((method) => findMethodProblem(order, fromMethodChoice(method).paymentMethod) === null)
@@ -72,6 +75,9 @@ function methodMenu({ shop }: AdminVisit, order: OrderRecord): Html | '' {
   const content = [
     hidden({ revision: formatRevision(shop, order) }),
     field(blankForm, { name: 'paymentMethod', label: t('Payment method'), choices, hint }),
+    choices.some(([method]) => method === 'on-invoice')
+      ? await creditNotice(shop, order, toBookAmount(getAmountDue(order), order.conversion))
+      : '',
   ]
   return actionMenu(t('Change payment method'), [
     buttonForm(`${orderHref(order.id)}/payment-method`, t('Save changes'), 'secondary', content),
@@ -82,7 +88,7 @@ function methodMenu({ shop }: AdminVisit, order: OrderRecord): Html | '' {
  * Renders the actions that edit an order, exchange its items, or ask for its payment, as far as they are
  * possible.
  */
-export function staffOrderActions(visit: AdminVisit, { order }: AdminOrder): (Html | '')[] {
+export async function staffOrderActions(visit: AdminVisit, { order }: AdminOrder): Promise<(Html | '')[]> {
   const href = orderHref(order.id)
   return [
     findEditProblem(order) === null ? outlineLink(`${href}/edit`, t('Edit items')) : '',
@@ -90,7 +96,7 @@ export function staffOrderActions(visit: AdminVisit, { order }: AdminOrder): (Ht
       ? outlineLink(`${href}/exchange`, t('Exchange items'))
       : '',
     requestMenu(visit, order),
-    methodMenu(visit, order),
+    await methodMenu(visit, order),
   ]
 }
 

@@ -41,7 +41,8 @@ import { restockChoice, stockChoice } from '#http/shop/orders/admin/returns.ts'
 import { lineMetadataHtml } from '#http/shop/orders/metadata.ts'
 import { totalsHtml } from '#http/shop/quotes/totals.ts'
 import { nameStock } from '#http/shop/stock/admin/stocks.ts'
-import type { SellingCurrency } from '#node/shop/currency/conversion.ts'
+import { toBookAmount, type SellingCurrency } from '#node/shop/currency/conversion.ts'
+import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { getExpectedLedger } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { hasParcel } from '#node/shop/orders/shipments/fulfillment.ts'
@@ -50,6 +51,7 @@ import type { StoreId } from '#node/shop/stock/stores.ts'
 import type { VariantId } from '#util/ids.ts'
 import { metadataValueLengthMax } from '#util/metadata.ts'
 import { listMethodChoices } from './actions.ts'
+import { creditNotice } from './credit.ts'
 import { createDraftInputs, formatPriceField, listTextFields, noGroup, readGroup, type Task } from './form.ts'
 import type { Preview } from './node/draft.ts'
 import { countExchangeable } from './node/problems.ts'
@@ -365,6 +367,32 @@ function balanceHtml({ shop, task, preview }: DraftPage): Html | '' {
     </p>`
 }
 
+/** Returns what a draft on invoice adds to its customer's debt, in its own currency. */
+function getAddedDebt({
+  task: { kind, order },
+  preview: { current, balance, difference = 0 },
+}: DraftPage): number {
+  if (order === null) return current.total
+  const due = Math.max(0, balance)
+  if (!order.isOnInvoice) return Math.min(current.total, due)
+  const change = kind === 'edit' ? current.total - getCurrent(order).total : difference
+  return due - Math.max(0, balance - change)
+}
+
+/**
+ * Renders the customer's credit, if the draft can be on invoice. Don't wait for that choice, because without
+ * scripts it is sent only with the confirmation.
+ */
+async function creditHtml(page: DraftPage): Promise<Html | ''> {
+  const { shop, task, form, currency } = page
+  const isEdit = task.kind === 'edit'
+  const isChosen = isEdit ? task.order.isOnInvoice === true : form.typed['paymentMethod'] === 'on-invoice'
+  const isOffered = !isEdit && listMethodChoices(shop, { currency: currency.code }).includes('on-invoice')
+  if (!isChosen && !isOffered) return ''
+  const debtor = task.order ?? { contact: { email: form.typed['email'] ?? '' } }
+  return await creditNotice(shop, debtor, toBookAmount(getAddedDebt(page), currency), isChosen)
+}
+
 function describeOutcome({ shop, form, task: { kind, order } }: DraftPage): {
   warning: string
   action: string
@@ -394,12 +422,12 @@ function describeOutcome({ shop, form, task: { kind, order } }: DraftPage): {
   return { warning, action: t('Save changes') }
 }
 
-function summaryHtml(page: DraftPage): Html {
+function summaryHtml(page: DraftPage, credit: Html | ''): Html {
   const { shop, preview, obstacle } = page
   const { warning, action } = describeOutcome(page)
   const formats = getAdminFormats(shop)
   const totals = html`${shippingHtml(page)} ${unroutedHtml(page)}
-  ${totalsHtml(formats, preview.current, page.currency.code)} ${balanceHtml(page)}`
+  ${totalsHtml(formats, preview.current, page.currency.code)} ${balanceHtml(page)} ${credit}`
   const confirm = html`${finePrint(warning)}
     <button name="confirm" value="${preview.current.total}">${action}</button>`
   return html`<section id="summary" class="box" ${refreshes('summary', 'change')}>
@@ -433,7 +461,7 @@ export async function draftView(page: DraftPage): Promise<View> {
           ${section(itemsTitle, [currencyHtml(page), priced(await linesHtml(page)), searchHtml(page)])}
           ${priced([order ? '' : customerHtml(page), termsHtml(page)])}
         </div>
-        ${summaryHtml(page)}
+        ${summaryHtml(page, await creditHtml(page))}
       </div>
     </form>`
   return { title, body }

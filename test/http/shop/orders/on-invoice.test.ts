@@ -17,7 +17,7 @@ import { asAdmin, fetchFrom, guest, type TestNode } from '#test/fixtures/shop.ts
 import { Shopper } from '#test/fixtures/shopper.ts'
 import { replace, variant } from '#test/fixtures/stores.ts'
 import { openShopAt } from '#test/formats/backups/exchanges.ts'
-import { AdminClient } from '#test/http/admin-client.ts'
+import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
 import { readMails } from '#test/http/shop/mail/mailbox.ts'
 import type { OrderId } from '#util/ids.ts'
 
@@ -139,6 +139,38 @@ describe('a member’s order on invoice', () => {
     })
     const shipped = (await readMails(app)).find(({ subject }) => subject.endsWith('is on the way'))!
     expect(shipped.text).toMatch(/Please pay €400\.00[^]*Loom Bank[^]*Due date/)
+  })
+
+  test('can be a pickup, which gets its invoice when it is ready, and is handed over unpaid', async () => {
+    const { app, orders, list, fill, place, owed } = await start()
+    const { quotes } = app.node
+    const rate = { ...quotes.checkoutSettings.shippingRates[0]!, name: 'Store', pickup: { instructions: '' } }
+    await quotes.update((old) => ({ ...old, shippingRates: [...old.shippingRates, rate] }))
+    await fill(4)
+    const id = String((await place({ shippingMethod: 'Store' })).json['id']) as OrderId
+    expect([await list('open=to-ship&pickup=to-collect'), await list('open=to-ship&pickup=none')]).toEqual([
+      [id],
+      [],
+    ])
+    expect(await list('open=awaiting-payment&pickup=to-collect')).toEqual([])
+    expect(await orders.summary({ from: '9999' })).toMatchObject({
+      toShip: 0,
+      awaitingPayment: 0,
+      toPrepare: 1,
+    })
+    const clerk = await AdminClient.at(app)
+    const read = async () => toWords(await clerk.get(`/admin/orders/${id}`))
+    expect(await read()).not.toContain('without payment')
+    await orders.change(id, { to: 'shipped' })
+    const ready = (await readMails(app)).find(({ subject }) => subject.endsWith('is ready for pickup'))!
+    expect(ready.text).toMatch(/Please pay €420\.00[^]*Loom Bank[^]*Due date/)
+    expect(await read()).toMatch(/^(?!.*Take the payment).*Mark as collected/)
+    expect((await callAdmin(app, `orders/${id}/collect`, undefined, 'POST')).status).toBe(200)
+    expect([await list('pickup=to-collect'), await list('open=shipped-unpaid'), await owed()]).toEqual([
+      [],
+      [id],
+      42_000,
+    ])
   })
 
   test('is outside the limits on unpaid orders, and gets no deadline when it is reopened', async () => {
@@ -308,6 +340,71 @@ describe('staff', () => {
       (await send(`orders/${id}/payment-method`, { paymentMethod: 'bank-transfer', ...more }, 'PUT')).json
     expect([(await change({}))['payBy'], await owed()]).toEqual([undefined, 52_500])
     expect([typeof (await change({ isOnInvoice: false }))['payBy'], await owed()]).toEqual(['string', 0])
+  })
+
+  describe('see a member’s limit and debt', () => {
+    const readCredit = ({ text }: { text: string }) => {
+      const [, style, words] = /<p class="([^"]*)">\s*(The credit limit is[^<]*)/.exec(text) ?? []
+      return words && [style!.includes('warning'), ...words.match(/€[\d.]*\d/g)!].join(' ')
+    }
+
+    test('when they create an order, with a warning if it goes on invoice above the limit', async () => {
+      const { app, buy, owed } = await start()
+      await app.node.currency.put({ ...zloty, account })
+      await buy(4)
+      const clerk = await AdminClient.at(app)
+      const findVariant = (handle: string) => app.node.catalog.product(handle as never)!.variants[0]!.id
+      const typed = {
+        ...contact,
+        key: 'k',
+        email: 'Dealer@Example.org',
+        'variant-0': findVariant('jacket'),
+        'quantity-0': '1',
+        paymentMethod: 'on-invoice',
+      }
+      const post = (more = {}) => clerk.post('/admin/orders/new', { ...typed, ...more })
+      for (const [more, shown] of [
+        [{}, 'true €500.00 €420.00 €525.00 €25.00'],
+        [{ paymentMethod: 'bank-transfer' }, 'false €500.00 €420.00 €525.00 €25.00'],
+        [{ 'variant-0': findVariant('mug') }, 'false €500.00 €420.00 €435.30'],
+        [{ group: '-' }, 'true €500.00 €420.00 €570.00 €70.00'],
+        [{ currency: 'PLN' }, 'true €500.00 €420.00 €528.87 €28.87'],
+        [{ email: contact.email, group: 'trade' }, undefined],
+      ] as const)
+        expect(readCredit(await post(more))).toBe(shown)
+      expect([(await post({ confirm: '10500' })).status, await owed()]).toEqual([303, 52_500])
+    })
+
+    test('when they change the payment method, whatever address the member has typed', async () => {
+      const { app, buy, fill, place } = await start()
+      await buy(1)
+      await fill(4)
+      const id = String((await place({ isOnInvoice: false })).json['id'])
+      const page = await (await AdminClient.at(app)).get(`/admin/orders/${id}`)
+      expect(readCredit(page)).toBe('true €500.00 €105.00 €525.00 €25.00')
+    })
+
+    test('when they edit or exchange the items of an order on invoice', async () => {
+      const { app, orders, buy, owed } = await start()
+      const id = await buy(4)
+      const clerk = await AdminClient.at(app)
+      const post = async (task: string, changes: Record<string, string>) => {
+        const path = `/admin/orders/${id}/${task}`
+        return await clerk.post(path, {
+          ...readFormFields((await clerk.get(path)).text, 'draft'),
+          ...changes,
+        })
+      }
+      expect(readCredit(await post('edit', { 'quantity-0': '5' }))).toBe(
+        'true €500.00 €420.00 €525.00 €25.00',
+      )
+      await orders.change(id, { to: 'shipped' })
+      await orders.change(id, { to: 'paid', reference: 'a', amount: 2_000 })
+      const exchange = { 'variant-0': (await orders.get(id)).order.lines[0]!.variant, 'quantity-0': '2' }
+      expect(readCredit(await post('exchange', exchange))).toBe('true €500.00 €400.00 €505.00 €5.00')
+      await post('exchange', { ...exchange, confirm: '21000' })
+      expect(await owed()).toBe(50_500)
+    })
   })
 
   test('see an invoice as overdue once its due day has ended in the shop’s time zone', async () => {

@@ -14,8 +14,9 @@ import {
 } from '#test/features/gift-cards/card-shop.ts'
 import { zloty } from '#test/fixtures/currencies.ts'
 import { buyerContact, buyLamps, configure, returnLamp } from '#test/fixtures/invoices.ts'
-import { asAdmin, fetchFrom, guest, stockedShop, type TestNode } from '#test/fixtures/shop.ts'
+import { asAdmin, fetchFrom, followLink, guest, stockedShop, type TestNode } from '#test/fixtures/shop.ts'
 import { replace, variant } from '#test/fixtures/stores.ts'
+import { StripeConnection, signEvent } from '#test/fixtures/stripe/connection.ts'
 import { openShopAt } from '#test/formats/backups/exchanges.ts'
 import { AdminClient } from '#test/http/admin-client.ts'
 import type { OrderId, UserId } from '#util/ids.ts'
@@ -104,6 +105,50 @@ test('the list explains the open balances of each currency, with voids, gift car
   expect(toWords(await (await AdminClient.at(app)).get('/admin/month-end/payments'))).toMatch(
     /Bank transfer\W+EUR €220\.00 .€100\.00 €0\.00 €120\.00/,
   )
+})
+
+test('the list has what a gateway reports, with its provider and its ids', async () => {
+  const { account, gateway } = new StripeConnection()
+  await gateway.load()
+  const { app } = await stockedShop({ stripe: gateway })
+  await configure(app)
+  const { id, token } = await buyLamps(app, { isPaid: false })
+  const read = async () => (await fetchFrom(app, `/api/orders/${id}`, { token })).json
+  const deliver = async () => {
+    const { body, signature } = signEvent(account.events.at(-1)!)
+    const headers = { 'stripe-signature': signature }
+    await fetchFrom(app, '/api/stripe/webhook', { headers, type: 'application/json', body })
+  }
+  await followLink(app, String((await read())['paymentUrl']))
+  account.pay(account.sessions[0]!.id)
+  await deliver()
+  await callAdmin(app, `orders/${id}/refunds`, { reference: 'r', amount: { amount: 1_000, currency: 'USD' } })
+  await expect.poll(read).toMatchObject({ refunded: { amount: 1_000 } })
+  for (const report of [
+    () => account.refundInDashboard('pi_1', 500),
+    () => account.settleRefund(account.refunds[1]!, 'failed'),
+    () => account.dispute('pi_1', 'lost', 20_000),
+    () => account.dispute('pi_1', 'lost', 15_000),
+  ]) {
+    report()
+    await deliver()
+  }
+  expect(
+    toLines(await readFile(app), 'Kind', 'Amount', 'Method', 'Provider', 'Reference', 'Invoice'),
+  ).toEqual([
+    'payment|264.88|online|Stripe|pi_1|INV-000001',
+    'refund|-10.00|online|Stripe|re_1|INV-000001',
+    'refund|-5.00|online|Stripe|re_2|INV-000001',
+    'refund-reversed|5.00|online|Stripe|re_2|INV-000001',
+    'chargeback|-200.00|online|Stripe|du_1|INV-000001',
+    'chargeback-reversed|50.00|online|Stripe|du_1|INV-000001',
+  ])
+  const [payments, refunds, chargebacks, net] = [26_488, -1_000, -15_000, 10_488].map((amount) => ({
+    amount,
+  }))
+  expect((await callAdmin(app, 'month-end/payments')).json['rows']).toMatchObject([
+    { method: 'online', provider: 'Stripe', payments, refunds, chargebacks, net },
+  ])
 })
 
 test('nothing that happens in January changes the list of December', async () => {

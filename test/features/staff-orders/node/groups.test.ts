@@ -37,6 +37,18 @@ describe('an exchange of a member’s sock', () => {
     expect(shop.uses('CLUB')).toBe(1)
   })
 
+  test.for([
+    // A sock costs 4,090 less 614, and XL 4,890 less 734.
+    ['for a larger size, in forints', 'HUF', buyerContact, 'sockXL', 4_156 - 3_476],
+    // Without tax, a sock costs 8.40 less 1.26, and a mug 10.08 less 1.51.
+    ['for a mug, in an export', 'USD', zurich, 'mug', 857 - 714],
+    ['for a larger size, in an export', 'USD', zurich, 'sockXL', 857 - 714],
+  ] as const)('%s, costs the difference of the member’s prices', ([, currency, contact, item, due]) => {
+    const shop = new ClubShop()
+    const id = shop.change(shop.buy({ sock: 1 }, currency, contact).id, 'paid', 'shipped')
+    expect(shop.balance(shop.exchange(id, { [item]: 1 }))).toBe(due)
+  })
+
   test('for a larger size keeps the agreed percentage, although the group’s has changed', () => {
     const { shop, id } = buy({ sock: 1 })
     shop.promote('CLUB', { value: { type: 'percent', percent: '50' }, group: 'club' })
@@ -89,6 +101,28 @@ describe('an edit of a member’s order', () => {
     const { shop, id } = buy({ book: 2 }, { discountCode })
     shop.edit(id, { book: 2, mug: 1 })
     expect(shop.balance(id)).toBe(due)
+  })
+
+  test.for([
+    [14_800, 12_750],
+    [14_000, 12_600],
+    [12_000, 10_800],
+  ] as const)(
+    'with WELCOME10 adds a jacket that is reduced to %i at the better of both prices, %i',
+    ([price, due]) => {
+      const { shop, id } = buy({ book: 2 }, { discountCode: 'WELCOME10' })
+      shop.reduce('jacket', price)
+      shop.edit(id, { book: 2, jacket: 1 })
+      expect(shop.balance(id)).toBe(due)
+    },
+  )
+
+  test('takes the percentage off the price at the order’s rate, although the currency has another by now', () => {
+    const shop = new ClubShop()
+    const id = shop.change(shop.buy({ jacket: 1 }).id, 'paid')
+    shop.putCurrency({ code: 'PLN', rate: '4.6' })
+    shop.edit(id, { jacket: 1, mug: 1 })
+    expect(shop.balance(id)).toBe(5_299 - 795)
   })
 
   test('does not add the percentage to a sale, also if an export deducts the tax', () => {

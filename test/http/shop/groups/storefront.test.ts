@@ -4,6 +4,7 @@ import { expect, test } from 'vitest'
 import { putCode } from '#test/fixtures/checkout.ts'
 import { zloty } from '#test/fixtures/currencies.ts'
 import { configure } from '#test/fixtures/invoices.ts'
+import { setLanguages } from '#test/fixtures/languages.ts'
 import { asAdmin, fetchFrom, guest, stockedShop, type TestNode } from '#test/fixtures/shop.ts'
 import { Shopper } from '#test/fixtures/shopper.ts'
 import { ada, addClub } from './club.ts'
@@ -96,6 +97,36 @@ test('"Your price" follows the best percentage without a minimum, a sale, added 
   const json = { variants: [{ sku: 'LAMP', price, compareAtPrice }] }
   await fetchFrom(app, '/api/admin/products/lamp', { method: 'PATCH', headers: asAdmin, json })
   expect(await readCard(member)).toBeUndefined()
+})
+
+test('"Your price" has the language and the currency of its page, follows the rate, and is what the cart charges', async () => {
+  const { app } = await stockedShop()
+  await addClub(app)
+  await setLanguages(app, { pl: true })
+  await app.node.currency.put(zloty)
+  const member = await logIn(app)
+  const read = async (prefix: string, currency: string) => {
+    const { text } = await member.open(`${prefix}/products/lamp?currency=${currency}`)
+    const { json } = await member.open(
+      `${prefix}/member-prices?products=lamp&opened=lamp&currency=${currency}`,
+    )
+    const [[shown, own]] = Object.values(json['products']!['lamp']!['variants']!) as unknown as [
+      [string, string],
+    ]
+    // The script adds a price only to a page that shows the public price in the same words.
+    expect(text).toContain(shown)
+    return `${String(json['label'])} ${own}`.replaceAll(/\s/g, ' ')
+  }
+  expect([
+    await read('', 'USD'),
+    await read('/pl', 'USD'),
+    await read('', 'PLN'),
+    await read('/pl', 'PLN'),
+  ]).toEqual(['Your price $110.49', 'Twoja cena 110,49 USD', 'Your price PLN 486.19', 'Twoja cena 486,19 zł'])
+  await app.node.currency.put({ code: 'PLN', rate: '4.5' })
+  expect(await read('/pl', 'PLN')).toBe('Twoja cena 497,24 zł')
+  await member.post('/pl/cart/items?currency=PLN', { sku: 'LAMP', quantity: '1' })
+  expect((await member.open('/pl/cart?currency=PLN')).text).toMatch(/497,24\szł/)
 })
 
 test('the API gives a member their prices and their cart’s total, and reveals no draft', async () => {

@@ -99,6 +99,32 @@ describe('a member of Club', () => {
     expect(shop.buy({ jacket: 2 }, 'USD', zurich).total).toBe(2 * (12_605 - 1_891) + 2_490)
   })
 
+  test('gets the best of several promotions on each line, and the code on the rest', () => {
+    const shop = new ClubShop()
+    shop.promote('JACKETS', {
+      value: { type: 'percent', percent: '25' },
+      group: 'club',
+      products: ['jacket'],
+    })
+    const order = shop.order({ sock: 3, mug: 2, jacket: 1, book: 1 }, { discountCode: 'WELCOME10' })
+    expect(order.quote!.lines.map(({ discount }) => discount)).toEqual([1_000, 360, 3_750, 200])
+    expect([order.total, sumTax(order.quote!.taxes)]).toEqual([17_090, 2_441 + 118])
+  })
+
+  test('gets the percentage last, after the conversion to francs and the deduction of an export’s tax', () => {
+    const shop = new ClubShop()
+    shop.reduce('jacket', 14_000)
+    // The regular CHF 147.90 is 124.29 without tax, and 15% of that is 18.64. The book's 19.90 is 18.60.
+    const { total, quote } = shop.buy({ jacket: 1, book: 1 }, 'CHF', zurich)
+    expect([total, sumTax(quote!.taxes)]).toEqual([12_429 - 1_864 + 1_860 + 2_490, 0])
+  })
+
+  test('has the saving of each unit rounded to whole forints', () => {
+    // A mug costs 4,890, of which 15% is 733.5. Shipping costs 2,790.
+    const order = new ClubShop().buy({ mug: 3 }, 'HUF', buyerContact)
+    expect([order.total, listSavings(order)]).toEqual([3 * (4_890 - 734) + 2_790, { CLUB: 3 * 734 }])
+  })
+
   test('is refused with the new total if the membership ends during the checkout', () => {
     const shop = new ClubShop()
     shop.run({ kind: 'customer-group.remove-members', group: 'club', emailKeys: [buyerContact.email] })

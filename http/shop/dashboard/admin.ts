@@ -14,7 +14,7 @@ import { orderLink, refusalMessages, orderCells } from '#http/shop/orders/admin/
 import { reviewNotice } from '#http/shop/orders/admin/review.ts'
 import { soldOutSection } from '#http/shop/stock/admin/summaries.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
-import type { OrderSummary } from '#node/shop/orders/reads/summary-schemas.ts'
+import type { SalesSummary } from '#node/shop/orders/reads/summary-schemas.ts'
 import type { OpenOrders } from '#node/shop/orders/requests.ts'
 import { dayMs } from '#util/durations.ts'
 import { ignoreExpected } from '#util/errors.ts'
@@ -40,7 +40,7 @@ const refusedExamined = 50
 const fullDate = { dateStyle: 'full' } as const
 const recentMs = 2 * dayMs
 
-type Sales = { readonly days: readonly DailySales[]; readonly summary: OrderSummary }
+type Sales = { readonly days: readonly DailySales[]; readonly summary: SalesSummary }
 type Dashboard = Awaited<ReturnType<typeof loadDashboard>>
 
 /** The refusals after which the checkout only asks the shopper to review the order, and to confirm it. */
@@ -101,7 +101,7 @@ function changeText(now: number, before: number): string {
  * Renders the number of orders that are to be shipped, on hold or awaiting payment, each as a link to its
  * list. The tasks of other features follow.
  */
-function tasksHtml({ toShip, toPrepare, awaitingPayment, onHold }: OrderSummary, others: Content): Html {
+function tasksHtml({ toShip, toPrepare, awaitingPayment, onHold }: SalesSummary, others: Content): Html {
   const task = (open: OpenOrders, count: number, text: string) => taskLink(listHref(open), count, text)
   return html`<div class="tasks">
     ${toShip === 0 && emptyState(t('Nothing to ship'))}

@@ -1,6 +1,6 @@
 /** Aggregates hourly sales into calendar days in the shop's time zone. */
 
-import type { OrderSummary, SummaryQuery } from '#node/shop/orders/reads/summary-schemas.ts'
+import type { SalesSummary, SummaryQuery } from '#node/shop/orders/reads/summary-schemas.ts'
 import { Temporal } from '#util/temporal.ts'
 
 /** One day's order counts and revenue (`total`, in minor units). `day` is `YYYY-MM-DD`. */
@@ -33,7 +33,7 @@ export function toSummaryQuery(nowMs: number, count: number, timeZone: string): 
 
 /** Returns the sales of the last `count` days, oldest first, including days without orders. */
 export function groupByDay(
-  hours: OrderSummary['hours'],
+  hours: SalesSummary['hours'],
   nowMs: number,
   count: number,
   timeZone: string,

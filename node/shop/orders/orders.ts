@@ -63,7 +63,7 @@ import { handleSoldOutQuery, readAvailabilityIndex } from './placing/sold-out.ts
 import { watchLastUnits } from './placing/troubles.ts'
 import { OrderReads } from './reads/reads.ts'
 import { createOrderSubscriptions, type OrderSubscriptions } from './reads/subscriptions.ts'
-import type { OrderSummary, SummaryQuery } from './reads/summary-schemas.ts'
+import type { SalesSummary, SummaryQuery } from './reads/summary-schemas.ts'
 import type {
   CommittedPage,
   PlaceOrderResult,
@@ -258,7 +258,7 @@ export class OrderService {
    * Returns the sales of at most two months, and counts the orders that need attention.
    * @throws `no-primary`
    */
-  async summary(query: SummaryQuery): Promise<OrderSummary> {
+  async summary(query: SummaryQuery): Promise<SalesSummary> {
     return await this.#reads.summary(query)
   }
 

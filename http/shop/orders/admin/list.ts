@@ -48,7 +48,7 @@ import { normalizeCode } from '#node/shop/discounts/discount.ts'
 import { getAmountDue } from '#node/shop/orders/ledger/ledger.ts'
 import { getConfirmationDeadline, getDeadline } from '#node/shop/orders/ledger/lifecycle.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
-import type { OrderSummary } from '#node/shop/orders/reads/summary-schemas.ts'
+import type { SalesSummary } from '#node/shop/orders/reads/summary-schemas.ts'
 import type { OrderPage, OrderPageQuery } from '#node/shop/orders/requests.ts'
 import { listUndeliveredLines } from '#node/shop/orders/shipments/fulfillment.ts'
 import { carrierPath } from './carrier-files.ts'
@@ -160,7 +160,7 @@ function listHref(filter: FormValues, change: FormValues = {}): string {
  * Renders the tabs of the order list. The tabs' counts are hidden during a search or a filter by customer or
  * date, because they always count all orders.
  */
-function tabsHtml(filter: FormValues, counts: Pick<OrderSummary, Count> | null, hasPickups: boolean): Html {
+function tabsHtml(filter: FormValues, counts: Pick<SalesSummary, Count> | null, hasPickups: boolean): Html {
   // When finding the current tab, ignore the payment filter unless it is `refund-due`, which has its own tab.
   // Any other payment filter only narrows down the current tab.
   const tabFilter: Partial<FormValues> =

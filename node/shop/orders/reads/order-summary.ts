@@ -7,13 +7,13 @@ import type { OrderStatus } from '#node/shop/orders/parts.ts'
 import { createdAt, parseOrder, periodSql, typeOf } from '#node/shop/orders/stored-order.ts'
 import { hourLength, toHourSums } from './order-hours.ts'
 import { countOrders } from './order-pages.ts'
-import type { OrderSummary, SummaryQuery } from './summary-schemas.ts'
+import type { SalesSummary, SummaryQuery } from './summary-schemas.ts'
 
 /** Most hours in a summary: about two months. */
 const hoursMax = 1_500
 const ordersPerStep = 1_000
 
-type Hour = OrderSummary['hours'][number]
+type Hour = SalesSummary['hours'][number]
 
 const ordersSql = 'SELECT json FROM orders WHERE log_index IN (SELECT value FROM json_each(?))'
 
@@ -55,7 +55,7 @@ function* subtractExchanges(reader: Reader, hours: readonly Hour[], from: string
 }
 
 /** Summarizes the sales since an hour such as `2026-12-24T08`, and counts the orders that need attention. */
-export const summaryReport: Report<SummaryQuery & { readonly nowMs: number }, OrderSummary> = {
+export const summaryReport: Report<SummaryQuery & { readonly nowMs: number }, SalesSummary> = {
   url: import.meta.url,
   *read(reader, { from, splits = [], nowMs }) {
     const sql = 'SELECT hour, placed, refused, total FROM order_hours WHERE hour >= ? ORDER BY hour LIMIT ?'

@@ -24,9 +24,9 @@ import { noPrimary } from '#util/timing.ts'
 import { pageReport } from './order-pages.ts'
 import { summaryReport } from './order-summary.ts'
 import {
-  orderSummarySchema,
+  salesSummarySchema,
   summaryQuerySchema,
-  type OrderSummary,
+  type SalesSummary,
   type SummaryQuery,
 } from './summary-schemas.ts'
 
@@ -59,7 +59,7 @@ const pageQuery = query('orders', {
 const summaryQuery = query('order-summary', {
   level: 1,
   request: summaryQuerySchema,
-  response: orderSummarySchema,
+  response: salesSummarySchema,
 })
 
 /**
@@ -201,7 +201,7 @@ export class OrderReads {
   }
 
   /** Returns the sales summary by a stale read from a voter. */
-  async summary(request: SummaryQuery): Promise<OrderSummary> {
+  async summary(request: SummaryQuery): Promise<SalesSummary> {
     const options = { isLinearizable: false, timeoutMs: linearizableTimeoutMs, isReport: true }
     const { log } = this.#context
     const summary = await log.query(summaryQuery, request, options)

@@ -19,7 +19,7 @@ export type SummaryQuery = z.infer<typeof summaryQuerySchema>
  */
 const orderHourSchema = z.object({ hour: text(), placed: z.int(), refused: z.int(), total: z.int() })
 /** The sales summary on the admin dashboard. */
-export const orderSummarySchema = z.object({
+export const salesSummarySchema = z.object({
   /**
    * The numbers of orders in the lists `to-ship`, `awaiting-payment`, `on-hold`, `unresolved` and
    * `refund-due`.
@@ -40,4 +40,4 @@ export const orderSummarySchema = z.object({
   hours: z.array(orderHourSchema),
 })
 /** Sales per hour, and counts of the orders that need attention. */
-export type OrderSummary = z.infer<typeof orderSummarySchema>
+export type SalesSummary = z.infer<typeof salesSummarySchema>

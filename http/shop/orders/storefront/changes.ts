@@ -24,7 +24,7 @@ import { otherMethodSchema } from '#node/shop/payments/choice.ts'
 import { ignoreExpected, SoukError, notFound, rethrowUnless } from '#util/errors.ts'
 import { mayChange, openOrder, orderPath, type OrderAccess } from './access.ts'
 import { orderView } from './pages.ts'
-import { addToCart, listLinesToReorder, restoreCart } from './reorder.ts'
+import { addToCart, limitQuantities, listLinesToReorder, restoreCart } from './reorder.ts'
 
 /** Renders the order's page with the reason why a form has failed. */
 function failureView(visit: Visit, access: OrderAccess, reason: MessageKey, error: SoukError) {
@@ -108,8 +108,12 @@ async function reorder(visit: Visit): Promise<Response> {
   const { order } = await requireOrder(shop, user, pathOrder(context))
   const { key } = check(reorderForm, await readForm(context), 'form')
   const isComplete = await addToCart(visit, user, await listLinesToReorder(shop, order), key)
-  const cart = await shop.node.carts.view(user)
-  return seeOther(shop, `/cart${isComplete ? '' : '?missing=true'}`, itemCountCookie(shop, context, cart))
+  const { cart, isLimited } = await limitQuantities(shop, user, key)
+  const query = toQueryString({
+    ...(!isComplete && { missing: 'true' }),
+    ...(isLimited && { limited: 'true' }),
+  })
+  return seeOther(shop, `/cart${query}`, itemCountCookie(shop, context, cart))
 }
 
 /** The routes of the forms on a shopper's order page. */

@@ -1,11 +1,11 @@
 /** Puts an order's items into the cart. */
 
-import { toLineId } from '#crdt/lines.ts'
+import { toLineId, withMetadata } from '#crdt/lines.ts'
 import type { AppContext, AppRequest } from '#http/core/context.ts'
-import { deriveIdempotencyKey } from '#http/shop/carts/actions.ts'
+import { deriveIdempotencyKey, quantityChange } from '#http/shop/carts/actions.ts'
 import { checkChange } from '#http/shop/carts/fields.ts'
 import { chargeMetadata } from '#http/shop/carts/metadata.ts'
-import { orderLinesMax, quantityMax } from '#node/shop/carts/cart.ts'
+import { orderLinesMax, quantityMax, type CartView } from '#node/shop/carts/cart.ts'
 import { getCurrent, withCredit, type CurrentItems } from '#node/shop/orders/ledger/current.ts'
 import { findLatest } from '#node/shop/orders/ledger/events.ts'
 import { listExchanges } from '#node/shop/orders/ledger/exchanges.ts'
@@ -73,6 +73,24 @@ export async function addToCart(
 }
 
 /**
+ * Lowers each line that has more units than the cart's page accepts, once per `key`. Returns the cart, and
+ * whether it had such a line.
+ */
+export async function limitQuantities(
+  { node }: AppContext,
+  user: UserId,
+  key: string,
+): Promise<{ cart: CartView; isLimited: boolean }> {
+  let cart = await node.carts.view(user)
+  const excessive = cart.items.filter(({ quantity }) => quantity > quantityMax)
+  for (const item of excessive) {
+    const change = quantityChange(withMetadata({ variant: item.variant }, item.metadata), quantityMax)
+    cart = (await node.carts.change(user, change, deriveIdempotencyKey(key, `limit ${toLineId(item)}`))).cart
+  }
+  return { cart, isLimited: excessive.length > 0 }
+}
+
+/**
  * Puts a canceled order's items back into the cart, and returns whether all are there. It adds only what the
  * cart lacks, because a shopper often fills the cart again before noticing the unpaid order.
  */
@@ -82,7 +100,7 @@ export async function restoreCart(request: AppRequest, user: UserId, order: Orde
   const inCart = new Map(items.map((item) => [toLineId(item), item.quantity]))
   const lacking = (await listLinesToReorder(shop, order)).map((line) => ({
     ...line,
-    quantity: Math.max(0, line.quantity - (inCart.get(toLineId(line)) ?? 0)),
+    quantity: Math.max(0, Math.min(line.quantity, quantityMax) - (inCart.get(toLineId(line)) ?? 0)),
   }))
   // Derive the key from the cancellation, so that a double click adds nothing twice.
   return await addToCart(request, user, lacking, `${order.id} ${findLatest(order, 'cancelled')?.index}`)

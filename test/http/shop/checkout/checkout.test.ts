@@ -202,6 +202,17 @@ describe('an order', () => {
     expect(shopper.text).not.toContain('Linen Shirt – S')
   })
 
+  test('is reordered only up to 999 units of a line, and the cart says so', async () => {
+    const { shopper, orders } = await atCheckout()
+    await shopper.send('/checkout', ada)
+    await shopper.post('/cart/items', { sku: 'LAMP', quantity: '999', key: 'b' })
+    const path = `/orders/${orders()[0]?.id}`
+    await shopper.open(path)
+    await shopper.send(`${path}/again`)
+    expect(shopper.text).toContain('You can order up to 999 of one item.')
+    expect(shopper.cookie('souk_items')).toBe('999')
+  })
+
   test('is reordered without the items that are no longer for sale', async () => {
     const { app, shopper, orders } = await atCheckout()
     await shopper.post('/cart/items', { sku: 'SHIRT-S', quantity: '2', key: 'b' })

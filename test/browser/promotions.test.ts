@@ -41,6 +41,8 @@ describe('a promotion', needs(chromium), () => {
     await search.fill('zzzzzz')
     await search.press('Enter')
     await page.getByText('No products found.').waitFor()
+    await search.fill('secret')
+    await page.locator('.offers li:has(img)').getByText('draft').waitFor()
     for (const q of ['shirt', 'lamp']) {
       await search.fill(q)
       await page.getByRole('button', { name: new RegExp(`^Add: .*${q}`, 'i') }).click()

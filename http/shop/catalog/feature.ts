@@ -11,6 +11,7 @@ import { attributePages, attributeRoutes, vendorPages } from './admin/attributes
 import { productPages, productFormScript } from './admin/editor/page.ts'
 import { historyPages } from './admin/history.ts'
 import { productListPages } from './admin/list.ts'
+import { productOfferPages } from './admin/products-input.ts'
 import { feedPages } from './feed/admin.ts'
 import { productFeed } from './feed/feed.ts'
 import { productEvents } from './serializers.ts'
@@ -30,6 +31,7 @@ export const catalogFeature = defineFeature({
     searchEngineFiles,
     productFeed,
     productListPages,
+    productOfferPages,
     productPages,
     historyPages,
     feedPages,

@@ -5,40 +5,48 @@
 {
   /** The pause in typing after which the search starts. */
   const searchDelayMs = 200
-  /** How many products a search offers. */
-  const offersMax = 6
-
-  /** @typedef {{ handle: string, title: string }} Named */
 
   /**
-   * Resolves to the products that match, or to null if the search has failed.
-   * @param {string} q
-   * @returns {Promise<Named[] | null>}
+   * Returns the rows that the server has rendered, by their products' handles.
+   * @param {ParentNode} parent
    */
-  const findProducts = (q) =>
-    fetch(`/api/products?limit=${offersMax}&nearest=true&q=${encodeURIComponent(q)}`)
-      .then(async (response) => (response.ok ? (await response.json()).items : null))
+  const readRows = (parent) =>
+    new Map(Array.from(parent.querySelectorAll('li'), (row) => [row.dataset['handle'] ?? '', row]))
+
+  /**
+   * Resolves to the rows of the products that match, or to null if the search has failed.
+   * @param {string} url
+   * @param {string} q
+   */
+  const findProducts = (url, q) =>
+    // An ended session would redirect to the login page.
+    fetch(`${url}?q=${encodeURIComponent(q)}`, { redirect: 'error' })
+      .then(async (response) =>
+        response.ok ? readRows(new DOMParser().parseFromString(await response.text(), 'text/html')) : null,
+      )
       .catch(() => null)
 
   /**
-   * Returns a row with a product's title and a button.
-   * @param {string} title
+   * Returns a copy of a product's row, with a button. A line that names no product has only its text.
+   * @param {HTMLLIElement | string} product
    * @param {string} verb
    * @param {() => void} act
    */
-  const createRow = (title, verb, act) => {
+  const createRow = (product, verb, act) => {
+    const isLine = typeof product === 'string'
+    const title = isLine ? product : product.dataset['title']
     const button = document.createElement('button')
     Object.assign(button, { type: 'button', className: 'link', ariaLabel: `${verb}: ${title}` })
     button.append(verb)
     // The second click of a double click would hit the row that has moved into this one's place.
     button.addEventListener('click', ({ detail }) => detail < 2 && act())
     const row = document.createElement('li')
-    row.append(title, button)
+    row.append(...(isLine ? [product] : product.cloneNode(true).childNodes), button)
     return row
   }
 
   /**
-   * @param {WithData<'titles' | 'add' | 'remove' | 'none' | 'failed'>} picker
+   * @param {WithData<'url' | 'add' | 'remove' | 'none' | 'failed'>} picker
    * @param {HTMLTextAreaElement} area
    */
   const attachPicker = (picker, area) => {
@@ -47,13 +55,12 @@
     const search = /** @type {HTMLInputElement} */ (part('input'))
     const field = /** @type {HTMLElement} */ (area.closest('.field'))
     const texts = picker.dataset
-    /** @type {Map<string, string>} */
-    const titles = new Map(JSON.parse(texts.titles))
+    const known = readRows(/** @type {HTMLTemplateElement} */ (part('template')).content)
     const readLines = () => area.value.split('\n').flatMap((line) => line.trim() || [])
 
     const showChosen = () => {
       const rows = readLines().map((line) =>
-        createRow(titles.get(line) ?? line, texts.remove, () =>
+        createRow(known.get(line) ?? line, texts.remove, () =>
           choose(readLines().filter((other) => other !== line)),
         ),
       )
@@ -69,21 +76,21 @@
       search.focus()
     }
 
-    /** @type {Named[]} */
+    /** @type {[handle: string, row: HTMLLIElement][]} */
     let found = []
     const showOffers = () => {
       const lines = readLines()
       const rows = found
-        .filter(({ handle }) => !lines.includes(handle))
-        .map(({ handle, title }) => createRow(title, texts.add, () => choose([...readLines(), handle])))
+        .filter(([handle]) => !lines.includes(handle))
+        .map(([handle, row]) => createRow(row, texts.add, () => choose([...readLines(), handle])))
       part('.offers').replaceChildren(...rows)
     }
     const runSearch = async () => {
       const q = search.value.trim()
-      const items = q === '' ? [] : await findProducts(q)
+      const items = q === '' ? [] : await findProducts(texts.url, q)
       if (q !== search.value.trim()) return
-      found = items ?? []
-      for (const { handle, title } of found) titles.set(handle, title)
+      found = [...(items ?? [])]
+      for (const [handle, row] of found) known.set(handle, row)
       const problem = items === null ? texts.failed : texts.none
       part('[role=status]').textContent = q !== '' && found.length === 0 ? problem : ''
       showOffers()

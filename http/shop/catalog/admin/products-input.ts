@@ -3,17 +3,29 @@
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import { queryTextLengthMax } from '#http/core/limits.ts'
+import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
+import { checkQuery } from '#http/core/routes/input.ts'
+import { getQueryValues } from '#http/core/routes/query.ts'
+import { badge } from '#http/core/ui/components.ts'
 import { type Input, Invalid } from '#http/core/ui/forms/input.ts'
 import { createInputs } from '#http/core/ui/forms/inputs.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
+import { rowThumbnail } from '#http/core/ui/image.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
-import { parseProducts } from '#http/shop/catalog/actions.ts'
+import { parseProducts, toProductQuery } from '#http/shop/catalog/actions.ts'
+import { productsQuery } from '#http/shop/catalog/schemas.ts'
+import type { Product } from '#node/shop/catalog/product.ts'
 import type { Handle } from '#util/ids.ts'
+import { formatProductStatus } from './status.ts'
 
 /** The maximum number of products that one submission may name by title. Each title requires a search. */
 const titlesMax = 20
 /** Lines are truncated to this many characters, which is enough for a URL with a long handle. */
 const lineLengthMax = 500
+/** How many products the picker's search offers. */
+const offersMax = 6
+const offersPath = '/admin/product-offers'
+const offersQuery = productsQuery.pick({ q: true })
 
 function findHandle({ node }: AppContext, text: string, kept: readonly string[]): string | null {
   const handle = /\/products\/([^/?#]+)/.exec(text)?.[1] ?? text
@@ -38,18 +50,40 @@ export function findProduct(shop: AppContext, text: string, kept: readonly strin
     : new Invalid(t('Several products match this. Enter the whole title, or the link.'))
 }
 
+/** Renders a product's row in the picker. The script adds the row's button. */
+function rowHtml({ handle, title, status, images, variants }: Product): Html {
+  const image = images[0]?.src ?? variants.find((variant) => variant.image !== null)?.image
+  return html`<li data-handle="${handle}" data-title="${title}">
+    ${rowThumbnail(image)}<span
+      >${title} ${status !== 'active' && badge(formatProductStatus(status), status)}</span
+    >
+  </li>`
+}
+
+async function respondWithOffers({ shop, context }: AdminVisit): Promise<Response> {
+  const { q } = checkQuery(getQueryValues(context), offersQuery)
+  const found = shop.node.search.products(toProductQuery({ q, limit: offersMax }))
+  return shop.responses.html((await html`${parseProducts(found).map(rowHtml)}`).toString())
+}
+
+/** The search of the picker. It responds with the rows of the matching products, of any status. */
+export const productOfferPages = [
+  adminPage('catalog:read').get(offersPath, { search: 'exact', isUnlisted: true }, respondWithOffers),
+]
+
 /** Renders the picker that `products-input.js` shows in place of the textarea, which holds `lines`. */
 function pickerHtml({ node }: AppContext, lines: readonly string[], label: string, hint?: string): Html {
-  const titles = lines.map((line) => [line, node.catalog.product(line as Handle)?.title ?? line])
+  const chosen = lines.flatMap((line) => node.catalog.product(line as Handle) ?? [])
   return html`<div
     class="product-picker"
-    data-titles="${JSON.stringify(titles)}"
+    data-url="${offersPath}"
     data-add="${t('Add')}"
     data-remove="${t('Remove')}"
     data-none="${t('No products found.')}"
     data-failed="${t('The search has failed. Try again, or edit the list as text.')}"
     hidden
   >
+    <template>${chosen.map(rowHtml)}</template>
     <label>
       ${label}
       <input type="search" placeholder="${t('Search products')}" maxlength="${queryTextLengthMax}" />

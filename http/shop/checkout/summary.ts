@@ -15,7 +15,6 @@ import {
   itemUnitPrice,
   freeShippingHint,
   giftRows,
-  omitGifts,
 } from '#http/shop/carts/storefront/components.ts'
 import { deliveryText } from '#http/shop/catalog/storefront/delivery.ts'
 import { noTaxNote } from '#http/shop/catalog/storefront/price-notes.ts'
@@ -260,7 +259,7 @@ export function summaryTotals(checkout: PricedCheckout): Html {
   return html`<div id="totals">
     ${hidden({ hash, shown: JSON.stringify(shown) })}
     ${lostGifts.length > 0 && quietNotice(i18n.t('checkout.giftGone'))}
-    ${totalsHtml(i18n, omitGifts(checkout.quoted), cart.currency, isOpen ? i18n.t('cart.estimate') : undefined, 'total')}
+    ${totalsHtml(i18n, quote, cart.currency, isOpen ? i18n.t('cart.estimate') : undefined, 'total')}
     ${noTaxNote(checkout.shop)} ${isOpen && remark(i18n.t('checkout.taxLater'))}
     ${taxRemark && remark(taxRemark)}
     ${shippingProblem === 'no-rate' && remark(shippingRefusalText(checkout))}

@@ -14,7 +14,7 @@ type Amount = { readonly label: string; readonly value: string }
 /**
  * Returns the rows to show around a quote's total. `before` has the rows above the total: subtotal, discounts,
  * shipping and added taxes. It is empty if the total is just the sum of the lines. `included` has the taxes
- * that the prices already include.
+ * that the prices already include. A gift has no row, because it is listed among the items.
  */
 export function listTotals(
   i18n: Formats,
@@ -36,11 +36,10 @@ export function listTotals(
       })
       return { label, value: money(tax) }
     })
-  const promotions = listCurrentPromotions(quote)
-  const added = promotions.map(({ code: name, title, type, amount }): Amount => {
-    const free = i18n.t(type === 'gift' ? 'totals.gift' : 'totals.freeShipping')
+  const promotions = listCurrentPromotions(quote).filter(({ type }) => type !== 'gift')
+  const added = promotions.map(({ code: name, title, amount }): Amount => {
     const label = title === name ? i18n.t('totals.discount', { code: name }) : title
-    return { label, value: amount === 0 ? free : minus(amount) }
+    return { label, value: amount === 0 ? i18n.t('totals.freeShipping') : minus(amount) }
   })
   const reduction = code ? sumBy(quote.lines, (line) => line.reduction ?? 0) : quote.discount
   const given = quote.discount - reduction

@@ -35,7 +35,6 @@ import { isPricedByAddress } from '#http/shop/quotes/hooks.ts'
 import type { CartQuote } from '#http/shop/quotes/serializers.ts'
 import { totalsHtml } from '#http/shop/quotes/totals.ts'
 import type { CartItemView, CartLineView, CartView } from '#node/shop/carts/cart.ts'
-import type { Quote } from '#node/shop/quotes/quote.ts'
 import { getStore } from '#node/shop/quotes/shipping.ts'
 import type { Shortage } from '#node/shop/stock/stock.ts'
 
@@ -143,12 +142,6 @@ export function giftRows(shop: AppContext, quoted: CartQuote): Html[] {
   )
 }
 
-/** Returns the quote for the totals below `giftRows`, which must not list the gifts again. */
-export function omitGifts({ quote }: CartQuote): Quote {
-  const { promotions } = quote
-  return promotions ? { ...quote, promotions: promotions.filter(({ type }) => type !== 'gift') } : quote
-}
-
 /** Renders how much more the shopper must spend to get free shipping, or nothing if that doesn't apply. */
 export function freeShippingHint(i18n: I18n, quoted: CartQuote, currency: string): Html | '' {
   if (quoted.missingForFreeShipping === null) return ''
@@ -163,10 +156,10 @@ export function freeShippingHint(i18n: I18n, quoted: CartQuote, currency: string
 export function estimateHtml(shop: AppContext, cart: CartView, estimate: CartQuote, country?: string): Html {
   const { i18n, node } = shop
   const settings = node.quotes.checkoutSettings
-  const quote = omitGifts(estimate)
+  const { quote } = estimate
   if (!isPricedByAddress(shop)) return totalsHtml(i18n, quote, cart.currency, undefined, 'total')
   const note =
-    estimate.quote.shippingMethod === null
+    quote.shippingMethod === null
       ? i18n.t('cart.estimateLater')
       : i18n.t('cart.estimateFor', { country: countryName(i18n, country ?? settings.country ?? '') })
   const blocked = estimate.shippingProblem === 'no-rate' && describeBlockage(shop, estimate, country)

@@ -60,6 +60,7 @@ import { getAmountDue, isOpenStatus, getLedger } from '#node/shop/orders/ledger/
 import { countReturnable } from '#node/shop/orders/ledger/places.ts'
 import { releasableHoldSchema, type OrderRecord } from '#node/shop/orders/order.ts'
 import { countUnshipped, isPartiallyShipped } from '#node/shop/orders/shipments/fulfillment.ts'
+import { findGiftPromotionTitle } from '#node/shop/orders/shipments/gifts.ts'
 import { hasShipment } from '#node/shop/orders/shipments/shipments.ts'
 import { getReason } from '#node/shop/quotes/exemption.ts'
 import { getBuyerExemption } from '#node/shop/quotes/quote.ts'
@@ -132,7 +133,7 @@ function itemsTable(shop: AppContext, order: OrderRecord): Html | '' {
       html`${title}${sold !== title && smallText(sold)}${smallText(item.sku)}${lineMetadataHtml(shop, order, line)}
       ${!isShipped && smallText(t('No shipping required'))}
       ${isBackordered && smallText(t('{count} on backorder when ordered', { count: backordered }))}
-      ${item.isGift && smallText(t('Gift'))}
+      ${item.isGift && smallText([t('Gift'), findGiftPromotionTitle(order, item)].filter(Boolean).join(' · '))}
       ${releaseDate && smallText(t('Pre-order, promised for {day}', { day: formatRelease(branding.admin, releaseDate) }))}
       ${releaseWarning(shop, shop.node.orders.findRelease(variant))}`,
       html`<span class="number">${quantity} × ${i18n.money(unitPrice, currency)}</span>

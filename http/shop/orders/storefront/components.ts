@@ -60,7 +60,7 @@ import {
   isCollected,
   isDelayed,
 } from '#node/shop/orders/shipments/fulfillment.ts'
-import { listUnsentGifts, omitGifts } from '#node/shop/orders/shipments/gifts.ts'
+import { findGiftPromotionTitle, listUnsentGifts, omitGifts } from '#node/shop/orders/shipments/gifts.ts'
 import { hasShipment, listShipments, sumByLine, toLineUnits } from '#node/shop/orders/shipments/shipments.ts'
 import { listRefusalDetails } from './refusal.ts'
 import { shipmentsHtml } from './shipments.ts'
@@ -203,9 +203,12 @@ export function shippingMethodText(i18n: I18n, order: OrderRecord): string {
  * Returns the detail text of an order line, such as `2 × $5.00`. While the order is open, the text also says
  * the day that was promised for a pre-order, or how many units are on backorder.
  */
-export function describeLine(i18n: I18n, { status, currency }: OrderRecord, line: OrderLine): string {
+export function describeLine(i18n: I18n, order: OrderRecord, line: OrderLine): string {
+  const { status, currency } = order
   const { quantity, unitPrice, backordered = 0 } = line
-  const text = line.isGift ? i18n.t('totals.gift') : `${quantity} × ${i18n.money(unitPrice, currency)}`
+  const text = line.isGift
+    ? [i18n.t('totals.gift'), findGiftPromotionTitle(order, line)].filter(Boolean).join(' · ')
+    : `${quantity} × ${i18n.money(unitPrice, currency)}`
   if (line.releaseDate && (isOpenStatus(status) || line.requiresShipping === false))
     return `${text} · ${i18n.t('backorder.promised', { day: formatRelease(i18n, line.releaseDate) })}`
   return backordered > 0 && isOpenStatus(status)
@@ -502,7 +505,8 @@ export function orderContents(shop: AppContext, stored: OrderRecord): Html {
     text &&
     html`<h2>${i18n.t(title)}</h2>
       ${paragraph(text)}`
-  return html`${exchangesHtml(i18n, order)} ${shipmentsHtml(shop, order)} ${orderLines(shop, order)}
-  ${method('shipping.method', shippingMethodText(i18n, order))}
+  const heading = order.lines.length > 0 && html`<h2>${i18n.t('checkout.summary')}</h2>`
+  return html`${shipmentsHtml(shop, order)} ${heading} ${exchangesHtml(i18n, order)}
+  ${orderLines(shop, order)} ${method('shipping.method', shippingMethodText(i18n, order))}
   ${method('pay.method', nameTenders(shop, order))}`
 }

@@ -78,6 +78,5 @@ export function shipmentsHtml(shop: AppContext, order: OrderRecord): Html | '' {
       trackingHtml(i18n, shipment),
     ),
   )
-  return html`${sent} ${rest.length > 0 && part(i18n.t('shipment.rest'), rest)}
-    <h2>${i18n.t('checkout.summary')}</h2>`
+  return html`${sent} ${rest.length > 0 && part(i18n.t('shipment.rest'), rest)}`
 }

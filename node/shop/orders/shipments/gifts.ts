@@ -81,3 +81,9 @@ export function omitGifts<Units extends LineUnits>(
 ): Units[] {
   return credited.filter(({ line }) => gifts.every((gift) => gift.line !== line))
 }
+
+/** Returns the title of the promotion that has given a line, or undefined if the line is no gift. */
+export function findGiftPromotionTitle({ quote }: OrderRecord, line: OrderLine): string | undefined {
+  if (!line.isGift) return undefined
+  return quote?.promotions?.find(({ variant }) => variant === line.variant)?.title
+}

@@ -188,11 +188,13 @@ describe('an item that can’t be ordered', () => {
 
 describe('a gift', () => {
   test('is listed once, among the items', async () => {
-    const { add, open, give } = await start()
+    const { add, open, give, openTab } = await start()
     await give('LAMP')
     await add('SHIRT-S')
     for (const path of ['/cart', '/checkout'])
       expect((await open(path)).match(/A present|Free gift/g)).toHaveLength(2)
+    const order = await openTab()
+    expect(await order()).toMatch(/Brass Lamp Free gift · A present (?!.*(A present|Free gift))/)
   })
 
   test.for([2, 8])('is not shown if the cart takes all of its %i units', async (quantity) => {

@@ -46,8 +46,8 @@ export function listUpcoming({ i18n, node }: AppContext, order: OrderRecord): st
 }
 
 /** Returns the page that tracks an order's latest parcel, or null if it has none, or the parcel has left long ago. */
-export function findTrackingUrl({ now }: AppContext, order: OrderRecord): string | null {
+export function findTrackingUrl({ i18n, now }: AppContext, order: OrderRecord): string | null {
   const latest = listShipments(order).at(-1)
   const isUnderWay = latest !== undefined && isSale(order.status) && now() - Date.parse(latest.at) < trackedMs
-  return isUnderWay ? trackingUrl(latest) : null
+  return isUnderWay ? trackingUrl(latest, i18n.locale) : null
 }

@@ -2,6 +2,7 @@
 
 import { expect, test, vi } from 'vitest'
 import { toWords } from '#test/features/gift-cards/card-shop.ts'
+import { setLanguages } from '#test/fixtures/languages.ts'
 import { fetchFrom } from '#test/fixtures/shop.ts'
 import { contact, mailingShop } from '#test/http/shop/mail/mailbox.ts'
 import { SoukError } from '#util/errors.ts'
@@ -54,6 +55,18 @@ test('the account, the timeline and the main button follow an order from its pay
   ])
   await app.node.orders.change(id, { to: 'refunded', reference: 'all' })
   await expectPages('Refunded', /^(?!.*Not yet)/, ['Order again'])
+})
+
+test('the button that tracks a parcel opens the carrier’s page in the shopper’s language', async () => {
+  const { app, order, open } = await start()
+  await setLanguages(app, { fr: true })
+  const id = await order('a', { paymentMethod: 'on-delivery' })
+  await app.node.orders.change(id, {
+    to: 'shipped',
+    shipment: { carrier: 'DHL', tracking: '00340434161094' },
+  })
+  const { text } = await open(`/fr/orders/${id}?translated=true`)
+  expect(text.match(/dhl\.com\/[^/]+/g)).toEqual(['dhl.com/fr-fr', 'dhl.com/fr-fr'])
 })
 
 test('an order that is paid on delivery waits for no payment, which is the last step of its timeline', async () => {

@@ -125,8 +125,14 @@ export function applySteps(submitted: Draft, form: FormValues, currency: AmountF
   const isFiltered = filter !== submitted.filter
   const draft = applyVariantButton(isFiltered ? { ...edited.draft, filter, page: 1 } : edited.draft, step)
   const added = draft.variants.length - (submitted.variants.length - edited.removedCount)
+  // The price of a new product belongs to a variant that staff have not seen as one. The sizes S, M and L
+  // therefore count as 3 added variants, and not as 2.
+  const isFirstOption =
+    added > 0 &&
+    draft.options.length > 0 &&
+    submitted.variants.every(({ id, values }) => id === null && !values.some(Boolean))
   const summary = describeCounts(
-    added,
+    isFirstOption ? draft.variants.length : added,
     edited.removedCount,
     changed === null ? 0 : findMatchingRows(submitted).length,
   )

@@ -267,7 +267,7 @@ test('a new product gets its handle from the title, and can generate variants fr
 test('a new product’s first options are saved at once, unless its stock would go to only one variant', async () => {
   const { post, product } = await setUp()
   const typed = { title: 'Cap', status: 'active', 'option.0': 'Size', 'values.0': 'S, L', 'price.0': '5' }
-  expect((await post('/admin/new', { ...typed, 'stock.0': '5' })).text).toContain('1 variant added')
+  expect((await post('/admin/new', { ...typed, 'stock.0': '5' })).text).toContain('2 variants added')
   expect((await post('/admin/new', typed)).status).toBe(303)
   expect(await product('cap')).toMatchObject({ status: 'active', variants: [{ title: 'S' }, { title: 'L' }] })
 })

@@ -19,7 +19,7 @@ import { shopperForm, shopperFormHtml } from '#http/core/ui/forms/shopper-form.t
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { storefrontNavigation } from '#http/core/ui/layouts/slots.ts'
 import { hasLink, spacePeriods } from '#http/shop/carts/fields.ts'
-import { shopperOrderNotices } from '#http/shop/orders/slots.ts'
+import { shopperOrderNotices, shopperOrderTasks } from '#http/shop/orders/slots.ts'
 import { forCustomer, mayChange, orderPath, type OrderAccess } from '#http/shop/orders/storefront/access.ts'
 import { giftCardSetting } from '#node/shop/catalog/gift-cards.ts'
 import { isCardPurchase } from '#node/shop/orders/ledger/gift-cards.ts'
@@ -124,17 +124,21 @@ export const giftCardLinks = [
         ? { footerLinks: [{ label: i18n.t('giftCard.check'), href: balancePath }] }
         : {},
   }),
+  shopperOrderTasks.fill({
+    async read({ i18n }, access) {
+      const { order } = access.found
+      const canPrint = isCardPurchase(order) && mayChange(access) && order.payment === 'paid'
+      const print = canPrint ? buttonLink(orderPath(access, '/gift-cards'), i18n.t('giftCard.print')) : ''
+      return { cards: '', hasNextAction: canPrint, actions: print }
+    },
+  }),
   shopperOrderNotices.fill({
     async render({ i18n, node }, access) {
       const { order } = access.found
       if (!isCardPurchase(order) || !mayChange(access)) return ''
       const isOwnConfirmation = access.isConfirmation && access.link === null
       const cart = isOwnConfirmation ? await bestEffort(node.carts.view(order.user)) : null
-      const print = buttonLink(orderPath(access, '/gift-cards'), i18n.t('giftCard.print'), 'secondary')
-      return [
-        order.payment === 'paid' ? paragraph(print) : '',
-        cart?.items.length ? quietNotice(textLink('/cart', i18n.t('giftCard.rest'))) : '',
-      ]
+      return cart?.items.length ? quietNotice(textLink('/cart', i18n.t('giftCard.rest'))) : ''
     },
   }),
 ]

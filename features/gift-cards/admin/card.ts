@@ -135,7 +135,7 @@ async function factsHtml({ shop, staff }: AdminVisit, card: GiftCard): Promise<H
   const { id, origin, balance, currency, recipient, sendAt } = card
   const isUnsent = origin === 'credited' && !shop.node.mail.isConfigured()
   const code = isUnsent && hasPermission(staff, 'payments:write') ? await revealCode(shop, id) : null
-  return factList('facts', [
+  return factList('facts card-facts', [
     [t('card|Balance'), shop.i18n.money(balance, currency)],
     [t('card|Origin'), `${t(originLabels[origin])}, ${shop.branding.admin.day(card.issuedAt)}`],
     code !== null && [t('Code to hand over'), code],

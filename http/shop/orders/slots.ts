@@ -85,9 +85,9 @@ export const shopperOrderNotices = defineVisitorSlot<ShopperOrder>()
 export type ShopperTasks = {
   /** What the shopper has begun, such as a return. It is shown below the order's status. */
   readonly cards: Content
-  /** Whether a card has the page's main button. The page then offers no next action of its own. */
+  /** Whether a card or an action has the page's main button. The page then offers no next action of its own. */
   readonly hasNextAction: boolean
-  /** Minor buttons, which join "Order again" and "Cancel order". */
+  /** Buttons that come before "Order again" and "Cancel order". */
   readonly actions: Content
 }
 /** A slot on the shopper's order page, for what the shopper can do with the order. */

@@ -38,6 +38,7 @@ import { untitledSection, type Content, type FormValues } from '#http/core/ui/fo
 import { buttonForm } from '#http/core/ui/forms/form-page.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import { translateMessage } from '#http/core/ui/i18n/errors.ts'
+import { rowThumbnail } from '#http/core/ui/image.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { countProducts, toProductQuery } from '#http/shop/catalog/actions.ts'
 import { listMatchingHandles, productFilterQuery, type ProductFilter } from '#http/shop/catalog/filter.ts'
@@ -211,11 +212,12 @@ function doneHtml({ first, count }: Selected, { rejected, deleted }: BulkReport)
   const skipped = new Set(rejected.map(({ handle }) => handle))
   const rows = first
     .filter(({ handle }) => !skipped.has(handle))
-    .map(({ handle, title }) => [
+    .map(({ handle, title, images }) => [
+      rowThumbnail(images[0]?.src),
       withDetail(deleted === undefined ? productLink(handle, title) : title, handle),
     ])
   if (rows.length === 0) return ''
-  return table('list', [t('Product')], count > previewRowsMax ? [...rows, ['…']] : rows)
+  return table('list products', ['', t('Product')], count > previewRowsMax ? [...rows, ['', '…']] : rows)
 }
 
 function resultView(step: Step, report: BulkReport, selected: Selected): View {

@@ -164,6 +164,7 @@ export const recentOrdersSection = accountSections.fill({
     return [
       html`<h2>${i18n.t('orders.recent')}</h2>`,
       list,
+      found?.items.length === 0 ? paragraph(buttonLink('/', i18n.t('cart.look'))) : '',
       paragraph(textLink('/orders', i18n.t('order.all'))),
     ]
   },

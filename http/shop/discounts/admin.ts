@@ -229,7 +229,11 @@ const formPages = editPages({
   remove: ({ shop, context }, revision) =>
     shop.node.discounts.delete(pathCode(context), revision || unmatchedRevision),
   layout: (fields, { stored, ...visit }) => ({
-    title: stored ? nameDiscount(stored.value) : t('Add discount'),
+    title: stored
+      ? nameDiscount(stored.value)
+      : visit.context.req.query('automatic')
+        ? t('Add promotion')
+        : t('Add discount'),
     badge: stored ? html`${statusBadge(visit.shop, stored.value)} ${usesHtml(visit, stored.value)}` : '',
     listLabel: t('Discounts'),
     deleteWarning: msg('Orders that used it keep their discount.'),

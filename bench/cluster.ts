@@ -40,7 +40,7 @@ type Limit = ({ readonly count: number } | { readonly durationMs: number }) & {
 }
 
 /** proc(5) counts CPU time in ticks of this length. */
-const tickMs = 10
+export const tickMs = 10
 
 const startPollMs = 10
 const startTimeoutMs = 120_000
@@ -53,7 +53,7 @@ function readProcField(pid: number | null, file: 'status' | 'io', field: string)
 }
 
 /** Returns a process's fields of proc_pid_stat(5), from the third on. */
-function readStat(pid: number | null): string[] {
+export function readStat(pid: number | null): string[] {
   const stat = readFileSync(`/proc/${pid}/stat`, 'utf8')
   return stat.slice(stat.lastIndexOf(')') + 2).split(' ')
 }

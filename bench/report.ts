@@ -46,7 +46,7 @@ export function evaluate(figures: Scenario['figures'], samples: Pair<readonly Sa
 function formatRatios(ratios: readonly number[]): string {
   if (ratios.length === 0) return ''
   const [middle, least, most] = [median(ratios), Math.min(...ratios), Math.max(...ratios)].map((ratio) =>
-    Number.isFinite(ratio) ? ratio.toFixed(2) : 'n/a',
+    Number.isFinite(ratio) ? ratio.toFixed(ratio > 0 && ratio < 0.01 ? 3 : 2) : 'n/a',
   )
   return ratios.length === 1 ? `${middle}` : `${middle} (${least}–${most})`
 }

@@ -28,6 +28,8 @@ export class Replay {
   readonly #cluster: Cluster
   readonly #recording: Recording
   readonly #traffic: Traffic
+  /** The node that gets all requests. Without one, each request goes to a random node, as behind a balancer. */
+  readonly #url: string | undefined
   readonly #cookies = new Map<string, string>()
   /** The paths and the search texts of this visit, by those of the recording. */
   readonly #replacements: Map<string, string>
@@ -35,8 +37,9 @@ export class Replay {
   #html = ''
   readonly #formPages = new Map<string, string>()
 
-  constructor(cluster: Cluster, recording: Recording, traffic: Traffic, choices: Choices) {
+  constructor(cluster: Cluster, recording: Recording, traffic: Traffic, choices: Choices, url?: string) {
     this.#cluster = cluster
+    this.#url = url
     this.#recording = recording
     this.#traffic = traffic
     const list = ({ collection, q, products }: Choices) => [collection, q.slice(0, 3), q, ...products]
@@ -96,7 +99,7 @@ export class Replay {
   }
 
   async #send(exchange: Exchange, path: string, body?: string, attempt = 0): Promise<Response> {
-    const url = this.#cluster.randomUrl()
+    const url = this.#url ?? this.#cluster.randomUrl()
     const headers = { ...exchange.headers }
     if ('origin' in headers) headers['origin'] = url
     if (this.#cookies.size > 0)

@@ -75,9 +75,9 @@ export class Storefront {
     return new Storefront(cluster, { handles, words, collections }, recording)
   }
 
-  /** Makes the visit with a number. It has the same choices at every cluster. */
-  visit(number: number): Promise<void> {
-    const replay = new Replay(this.cluster, this.#recording, this.traffic, choose(this.#catalog, number))
+  /** Makes the visit with a number, at the node `url` or at all. It has the same choices at every cluster. */
+  visit(number: number, url?: string): Promise<void> {
+    const replay = new Replay(this.cluster, this.#recording, this.traffic, choose(this.#catalog, number), url)
     return replay.run(number % visitsPerCheckout === 0)
   }
 

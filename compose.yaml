@@ -11,10 +11,10 @@ x-node: &node
     # The routes for operators are served only here, so the command `souk` in a container needs this port too.
     SOUK_ADMIN_HTTP: '[::]:8090'
     SOUK_URL: http://127.0.0.1:8090
-    # Optional, from your shell or from .env: the SMTP server for e-mails and alerts, and a monitor's URL.
+    # Optional, from your shell or from .env: the SMTP server for emails and alerts, and a monitor's URL.
     SOUK_SMTP_URL: ${SOUK_SMTP_URL:-}
     SOUK_HEARTBEAT_URL: ${SOUK_HEARTBEAT_URL:-}
-    # Links in e-mails begin with it.
+    # Links in emails begin with it.
     SOUK_PUBLIC_URL: ${SOUK_PUBLIC_URL:-http://localhost:8080}
     # Only the balancer reaches the nodes.
     SOUK_TRUSTED_PROXY: 10.0.0.0/8,172.16.0.0/12,192.168.0.0/16

@@ -1,4 +1,4 @@
-/** The servers to which a shop sends its e-mails and webhook requests. Both are 30 ms away. */
+/** The servers to which a shop sends its emails and webhook requests. Both are 30 ms away. */
 
 import { once } from 'node:events'
 import { mkdtempDisposableSync, readFileSync } from 'node:fs'
@@ -12,7 +12,7 @@ import { TestSmtpServer } from '#test/fixtures/smtp-server.ts'
 const roundTripMs = 30
 const collectIntervalMs = 50
 
-/** What is kept of an e-mail. Whole messages would take a gigabyte in a run of the large shop. */
+/** What is kept of an email. Whole messages would take a gigabyte in a run of the large shop. */
 type Mail = { readonly sizeBytes: number; readonly hasInvoice: boolean; readonly hasEInvoice: boolean }
 
 /** The receivers' URLs, and what has arrived, by its id. A repeated delivery counts once. */

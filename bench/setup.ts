@@ -11,7 +11,7 @@ import { Cluster, runLoad, type Build, type ClusterOptions } from './cluster.ts'
 import { startReceivers, type Receivers } from './receivers.ts'
 import { callAdmin, cycle, skus, writeLamp } from './shop.ts'
 
-/** A cluster, and the servers that get its e-mails and webhook requests. */
+/** A cluster, and the servers that get its emails and webhook requests. */
 export type Shop = Receivers & { readonly cluster: Cluster }
 
 const photosCount = 20
@@ -96,7 +96,7 @@ async function addPhotos(cluster: Cluster): Promise<void> {
   })
 }
 
-/** Gives a running shop the lamp with its stock, photos, a logo, legal texts, rates, e-mail and a webhook. */
+/** Gives a running shop the lamp with its stock, photos, a logo, legal texts, rates, email and a webhook. */
 export async function setUpShop({ cluster, webhookUrl }: Shop): Promise<void> {
   await writeLamp(cluster, 'PUT')
   const changes = skus.map((sku) => ({ sku, quantity: supply, expectedQuantity: '*' }))
@@ -114,7 +114,7 @@ export async function setUpShop({ cluster, webhookUrl }: Shop): Promise<void> {
   })
   await callAdmin(cluster, 'PUT', 'webhooks/books', { url: webhookUrl, events: ['order'] })
   const isMailOn = async () => (await callAdmin<{ enabled: boolean }>(cluster, 'GET', 'mail')).enabled
-  await until('e-mail is on', isMailOn)
+  await until('email is on', isMailOn)
 }
 
 /** Starts the receivers, and prepares a cluster that sends to them. `cleanup` stops and deletes all of it. */

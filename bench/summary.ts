@@ -7,7 +7,7 @@ import { scenarios } from './scenarios.ts'
 type Line = readonly [label: string, scenario: string, key: string]
 
 const headlines: readonly Line[] = [
-  ['real orders, each with its payment, invoice, shipment, e-mails and webhooks', 'real-orders', 'perSecond'],
+  ['real orders, each with its payment, invoice, shipment, emails and webhooks', 'real-orders', 'perSecond'],
   ['processor time of a real order, over all three nodes', 'real-orders', 'cpuMs'],
   ['memory of all three nodes after a sale', 'real-orders', 'memoryMib'],
   ['processor time of a shopper’s visit, over all three nodes', 'visit', 'cpuMs'],
@@ -20,7 +20,7 @@ const forOperators: readonly Line[] = [
   ['processor time of a real order at the primary', 'real-orders', 'primaryMs'],
   ['memory of the largest of the three nodes after a sale', 'real-orders', 'largestMib'],
   ['memory of a single node after a sale', 'one-node', 'memoryMib'],
-  ['orders accepted in a rush, while their e-mails queue up', 'rush', 'perSecond'],
+  ['orders accepted in a rush, while their emails queue up', 'rush', 'perSecond'],
 ]
 
 /** The rows of the table between the markers `summary`, by the path of its document. */

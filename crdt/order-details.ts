@@ -15,7 +15,7 @@ export const contactSchema = addressSchema.extend({
   /** The buyer's name and address, if the buyer is not the recipient. */
   billingAddress: addressSchema.omit({ phone: true }).optional(),
 })
-/** The recipient, the buyer and the e-mail of an order. */
+/** The recipient, the buyer and the email of an order. */
 export type Contact = z.infer<typeof contactSchema>
 
 /** The fields of a contact and of its billing address, in canonical order. */
@@ -26,7 +26,7 @@ export function isSameContact(one: Contact, other: Contact): boolean {
   return JSON.stringify(one, contactFields) === JSON.stringify(other, contactFields)
 }
 
-/** Returns the shipping address of a contact, without the e-mail address and the billing details. */
+/** Returns the shipping address of a contact, without the email address and the billing details. */
 export function pickAddress(contact: Contact): Address {
   const { email: _email, company: _company, vatId: _vatId, billingAddress: _billing, ...address } = contact
   return address

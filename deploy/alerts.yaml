@@ -36,7 +36,7 @@ groups:
           summary: '{{ $labels.instance }} does not respond. Restart it.'
           runbook: /usr/share/souk/docs/operating/troubles/dead-node.md
 
-      # A visitor may be able to cause these two, so they are no troubles, and send the owners no e-mail.
+      # A visitor may be able to cause these two, so they are no troubles, and send the owners no email.
       - alert: SoukErrorLogged
         expr: increase(souk_logged_errors_total[10m]) > 0
         labels: { severity: warning }

@@ -186,10 +186,10 @@ export type Download = {
   readonly filename: string
 }
 
-/** An e-mail to a shopper. */
+/** An email to a shopper. */
 export type Mail = {
   /**
-   * An idempotency key. A recipient gets at most one e-mail for each key within seven days, so a repeated
+   * An idempotency key. A recipient gets at most one email for each key within seven days, so a repeated
    * call is harmless.
    */
   readonly key: string
@@ -201,7 +201,7 @@ export type Mail = {
   /** Up to 50 links (paths or URLs), which are shown after the text. A single link is shown as a button. */
   readonly links?: readonly { readonly label: string; readonly href: string }[]
   /**
-   * The id of a paid order whose e-mail address is `to`. If given, the limits on e-mails to unverified
+   * The id of a paid order whose email address is `to`. If given, the limits on emails to unverified
    * addresses do not apply. It has no effect in a public route.
    */
   readonly order?: string
@@ -301,7 +301,7 @@ export type ShippingOption = {
   readonly deliveryDays?: { readonly min: number; readonly max: number }
   /**
    * Set it if the parcel goes to a pickup point, with the point's address in `name` and its id in `code`. The
-   * order's pages, e-mails and packing slip then show the point as the shipping address.
+   * order's pages, emails and packing slip then show the point as the shipping address.
    */
   readonly isPickupPoint?: boolean
 }

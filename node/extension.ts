@@ -186,7 +186,7 @@ export type Shop = {
  */
 export type WritableShop = Shop & {
   /**
-   * Returns the shop as the shoppers of one language see it, for example to e-mail a shopper whose `locale`
+   * Returns the shop as the shoppers of one language see it, for example to email a shopper whose `locale`
    * you have stored. For null, or a language that is not published, that is the shop's own language.
    */
   readonly inLanguage: (locale: string | null) => WritableShop
@@ -211,8 +211,8 @@ export type WritableShop = Shop & {
     options?: { readonly body?: unknown; readonly headers?: { readonly [name: string]: string } },
   ) => Promise<ApiResponse<Body>>
   /**
-   * Queues an e-mail in the shop's layout. Returns false, and queues nothing, if `to` is not a valid address,
-   * if e-mail is turned off, or if the shop is a restored copy.
+   * Queues an email in the shop's layout. Returns false, and queues nothing, if `to` is not a valid address,
+   * if email is turned off, or if the shop is a restored copy.
    *
    * @throws Like `write`.
    */

@@ -1,5 +1,5 @@
 /**
- * Keeps a cluster from sending e-mails and HTTP requests unless it is the live shop. It is not the live shop
+ * Keeps a cluster from sending emails and HTTP requests unless it is the live shop. It is not the live shop
  * if it was restored as a copy, if a newer cluster has replaced it, or if it is on hold because its data may
  * be old or cloned.
  */

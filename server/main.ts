@@ -43,7 +43,7 @@ export async function runNode(
   // 2. Open the databases.
   const storage = openStorage(context)
 
-  // 3. Create the node. It calls back into the HTTP application, which renders its e-mails.
+  // 3. Create the node. It calls back into the HTTP application, which renders its emails.
   const node: SoukNode = createNode(context, storage.stores, () => httpApp)
 
   // 4. Create the HTTP application.

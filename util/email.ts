@@ -1,5 +1,5 @@
 /**
- * Normalizes and validates e-mail addresses as people type them. The results depend on the runtime's Unicode
+ * Normalizes and validates email addresses as people type them. The results depend on the runtime's Unicode
  * version. So call these functions where an address enters the shop, or is indexed or searched for, and never
  * in a command's `apply`, which must be deterministic. A command may call `normalizeEmail` on a stored
  * address.
@@ -67,7 +67,7 @@ export function toComparableEmail(text: string): string {
   return normalizeEmail(toStoredEmail(text))
 }
 
-/** Normalizes the case and Unicode form of an e-mail address for account lookup. */
+/** Normalizes the case and Unicode form of an email address for account lookup. */
 export function normalizeEmail(email: string): string {
   return email.trim().normalize('NFKC').toLowerCase()
 }

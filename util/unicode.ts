@@ -28,7 +28,7 @@ export function normalizeUnicode(text: string, form: 'NFC' | 'NFKC' | 'NFKD'): s
   return text.length > normalizedLengthMax ? text : text.normalize(form)
 }
 
-/** Replaces line breaks and other control characters with spaces, as the header of an e-mail requires. */
+/** Replaces line breaks and other control characters with spaces, as the header of an email requires. */
 export function toOneLine(text: string): string {
   return text.replaceAll(/[\p{Cc}\p{Zl}\p{Zp}]+/gu, ' ').trim()
 }

@@ -72,7 +72,7 @@ async function visit(cluster: Cluster, url: string, number: number): Promise<voi
     await cluster.http.expect(200, url, path)
 }
 
-/** Sells, and changes a price. Returns when the shop has confirmed the orders, before it has sent all e-mail. */
+/** Sells, and changes a price. Returns when the shop has confirmed the orders, before it has sent all email. */
 async function sell(run: Run, fault: Fault | null): Promise<void> {
   const { cluster, orders } = run
   await writeLamp(cluster, 'PATCH')
@@ -107,7 +107,7 @@ export async function passDay(run: Run, fault: Fault | null): Promise<void> {
   await passHalfDay(run, async () => {
     await abandonCarts(cluster)
     await sell(run, fault)
-    await until('all e-mails and webhooks have arrived', () => isDelivered(run, orders.length))
+    await until('all emails and webhooks have arrived', () => isDelivered(run, orders.length))
     await settle(cluster)
   })
 }

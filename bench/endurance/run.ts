@@ -39,7 +39,7 @@ async function checkBucket({ cluster: { launcher }, orders }: Run): Promise<void
 
 /**
  * Measures the Souk in `root`. Leaves the nodes' logs and all measurements in `.bench/endurance/`.
- * @throws If a request fails, if a backup or an e-mail does not arrive, or if an order is lost.
+ * @throws If a request fails, if a backup or an email does not arrive, or if an order is lost.
  */
 export async function runEndurance(root: string, isQuick: boolean): Promise<ReturnType<typeof renderTables>> {
   const length = isQuick ? lengths.quick : lengths.full

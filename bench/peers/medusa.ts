@@ -150,7 +150,7 @@ export class Medusa implements Seller {
     return orders!.map((order) => toCents(order['total']))
   }
 
-  /** Does nothing, because Medusa sends no e-mail by itself, and has no search index. */
+  /** Does nothing, because Medusa sends no email by itself, and has no search index. */
   async finishWork(): Promise<void> {}
 
   async #setUpStore(): Promise<void> {

@@ -35,7 +35,7 @@ export type Seller = {
   setPrice(product: Product, price: number): Promise<number>
   /** Returns the totals of the newest orders, from a list with about seven fields for each. */
   listOrders(limit: number): Promise<number[]>
-  /** Starts or awaits the work that earlier requests have left, such as e-mails and updates of a search index. */
+  /** Starts or awaits the work that earlier requests have left, such as emails and updates of a search index. */
   finishWork(): Promise<void>
 }
 

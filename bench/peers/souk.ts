@@ -88,11 +88,7 @@ export class Souk implements Seller {
   }
 
   async finishWork(): Promise<void> {
-    await until(
-      'Souk has sent its e-mails',
-      () => isDelivered(this.#shop, this.#soldCount),
-      deliveryTimeoutMs,
-    )
+    await until('Souk has sent its emails', () => isDelivered(this.#shop, this.#soldCount), deliveryTimeoutMs)
   }
 
   async #add(guest: Guest, variants: readonly Variant[]): Promise<number> {

@@ -58,7 +58,7 @@ export class Vendure implements Seller {
     this.#mails = mails
   }
 
-  /** Installs and starts a shop that charges tax and shipping, tracks stock, and confirms orders by e-mail. */
+  /** Installs and starts a shop that charges tax and shipping, tracks stock, and confirms orders by email. */
   static async start(cleanup: AsyncDisposableStack): Promise<Vendure> {
     const { mails, smtpUrl } = await startReceivers(cleanup)
     const installation = await Installation.create(cleanup, dependencies, 'vendure.cjs')
@@ -186,7 +186,7 @@ export class Vendure implements Seller {
   }
 
   async finishWork(): Promise<void> {
-    await until('Vendure has sent its e-mails', () => this.#mails.size >= this.#soldCount, mailsTimeoutMs)
+    await until('Vendure has sent its emails', () => this.#mails.size >= this.#soldCount, mailsTimeoutMs)
     // One job can add another a moment after its end, so the queue must be empty twice in a row.
     for (let emptyCount = 0; emptyCount < 2; await sleep(jobsPollMs)) {
       const queued = '{ jobs(options: { filter: { isSettled: { eq: false } } }) { totalItems } }'

@@ -1,4 +1,4 @@
-/** Orders with all that follows them: payment, invoice, shipment, five e-mails and three webhooks. */
+/** Orders with all that follows them: payment, invoice, shipment, five emails and three webhooks. */
 
 import { runLoad, type Cluster } from '#bench/cluster.ts'
 import { defineScenario, noise, type Run } from '#bench/scenario.ts'
@@ -27,7 +27,7 @@ export async function fillCart({ http }: Cluster, guest: Guest): Promise<void> {
     await http.expect(200, guest.home, '/api/cart/items', createPost(guest, { sku, quantity: 1 }))
 }
 
-/** Returns whether the e-mails and webhook requests of `count` orders have arrived. */
+/** Returns whether the emails and webhook requests of `count` orders have arrived. */
 export function isDelivered({ mails, webhooks }: Shop, count: number, ofOrder = ofRealOrder): boolean {
   const invoices = [...mails.values()].filter(({ hasInvoice }) => hasInvoice).length
   return (
@@ -72,7 +72,7 @@ async function sell(shop: Shop, count: number) {
   await runLoad({ count, connections }, (number) =>
     orderPayAndShip(cluster, cycle(guests, number), cluster.randomUrl(), number),
   )
-  await until('all e-mails and webhooks have arrived', () => isDelivered(shop, count), deliveryTimeoutMs)
+  await until('all emails and webhooks have arrived', () => isDelivered(shop, count), deliveryTimeoutMs)
   const perSecond = (1_000 * count) / (performance.now() - startedMs)
   const usedMs = cluster.cpuByNodeMs().map((totalMs, node) => (totalMs - before[node]!) / count)
   const mails = [...shop.mails.values()]
@@ -98,7 +98,7 @@ async function measureSales({ openShops, alternate, scale }: Run, nodes: number)
 }
 
 const figures = {
-  perSecond: { name: 'throughput, until the last e-mail', unit: '/s', ratio: noise.throughput },
+  perSecond: { name: 'throughput, until the last email', unit: '/s', ratio: noise.throughput },
   cpuMs: { name: 'CPU time of one', unit: 'ms', ratio: noise.cost },
 }
 
@@ -107,7 +107,7 @@ export const realOrders = defineScenario({
   figures: {
     ...figures,
     primaryMs: { name: 'of that, at the primary', unit: 'ms', ratio: noise.cost },
-    mailKb: { name: 'e-mail sent for one', unit: 'kB', ratio: noise.cost },
+    mailKb: { name: 'email sent for one', unit: 'kB', ratio: noise.cost },
     memoryMib: { name: 'memory of all nodes after the sale', unit: 'MiB', ratio: noise.cost },
     largestMib: { name: 'of that, the largest node', unit: 'MiB' },
   },

@@ -7,7 +7,7 @@ import { formatDuration } from '#util/durations.ts'
 const testTimeoutMs = 10 * 60_000
 const noRecipient = 'Nobody gets alerts. Create an owner’s account, or add an address at /admin/alerts.'
 const noMail =
-  'No node can send e-mail. Give each node --smtp-url-file, and enter a sender address at /admin/mail.'
+  'No node can send email. Give each node --smtp-url-file, and enter a sender address at /admin/mail.'
 const noHeartbeat =
   'No external monitor gets a heartbeat, so nobody is alerted if all hosts fail. See --heartbeat-url-file.'
 
@@ -20,7 +20,7 @@ function showStatus(status: AlertStatus): CommandResult {
   const lines = [
     ...(gaps.length > 0
       ? gaps
-      : [`A problem that lasts ${formatDuration(afterMs)} is e-mailed to ${recipients.join(', ')}.`]),
+      : [`A problem that lasts ${formatDuration(afterMs)} is emailed to ${recipients.join(', ')}.`]),
     heartbeatNodes.length === 0 ? noHeartbeat : `--heartbeat-url is set at ${heartbeatNodes.join(', ')}.`,
     testedAt === null
       ? 'No test alert has been sent yet. To send one, run: souk alerts test'
@@ -46,7 +46,7 @@ function showTest(test: AlertTest): CommandResult {
       : heartbeat.error === null
         ? 'The monitor accepted a heartbeat.'
         : `The heartbeat failed: ${heartbeat.error}`,
-    isSent && 'Check that the e-mail arrives, and not in the spam folder.',
+    isSent && 'Check that the email arrives, and not in the spam folder.',
     isSent &&
       !isRecorded &&
       'The test could not be recorded, so the setup checklist still asks for it. Try again later.',
@@ -58,11 +58,11 @@ function showTest(test: AlertTest): CommandResult {
 export const command = defineCommand({
   summary: 'show the open alerts and their recipients, or send a test alert',
   details:
-    'The owners get an e-mail when a health problem persists. That requires --smtp-url-file on ' +
+    'The owners get an email when a health problem persists. That requires --smtp-url-file on ' +
     'the nodes, and a sender address at /admin/mail.\n' +
     'With --heartbeat-url-file, an external monitor notices if all hosts are down.\n' +
-    '`status` exits with 1 if an alert is open, or if alerts can’t be e-mailed.\n' +
-    '`test` sends an e-mail to every recipient, and a heartbeat. It exits with 1 if one of them fails.',
+    '`status` exits with 1 if an alert is open, or if alerts can’t be emailed.\n' +
+    '`test` sends an email to every recipient, and a heartbeat. It exits with 1 if one of them fails.',
   examples: ['souk alerts status', 'souk alerts test'],
   operands: ['status|test'],
   flags: clusterFlags,
@@ -72,7 +72,7 @@ export const command = defineCommand({
     await client.fetchStatus()
     if (action === 'status') return showStatus(await client.getAdmin('/api/admin/alerts'))
     // Send the POST with `getJson`. `client.write` would refuse to run without a quorum, and would retry a
-    // slow request, which sends the test e-mails twice.
+    // slow request, which sends the test emails twice.
     const options = { method: 'POST', timeoutMs: testTimeoutMs }
     return showTest(await client.getAdmin('/api/admin/alerts/test', options))
   },

@@ -36,8 +36,8 @@ type InitCall = HostCall<
 
 const withoutRecoveryFile =
   'Warning: without a recovery file, the shop gets a new secret. Links ' +
-  'in earlier e-mails no longer work, and old ' +
-  'hosts don’t stop by themselves. E-mail and online payments are off, unless you give their flags.'
+  'in earlier emails no longer work, and old ' +
+  'hosts don’t stop by themselves. Email and online payments are off, unless you give their flags.'
 const joinTokenTtlMs = 3_600_000
 /**
  * The file in /etc/souk that records which backup was restored. With it, repeating the same `init --restore`

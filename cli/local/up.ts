@@ -125,7 +125,7 @@ async function startAll(directory: string, options: Options, given: number | nul
   const basePort = options.basePort ?? readRecord(directory)?.basePort ?? null
   const { backup, fresh } = options
   if (fresh && backup !== null) checkBackup(options, backup)
-  // A restored shop keeps its secrets, on which the links in its e-mails and its sessions depend.
+  // A restored shop keeps its secrets, on which the links in its emails and its sessions depend.
   if (fresh) await deleteCluster(directory, { keepsSecrets: backup?.isCopy === false })
   const count = given ?? readRecord(directory)?.nodes.length ?? countDefault
   if (backup !== null) await restoreCluster(directory, { ...options, basePort }, backup)

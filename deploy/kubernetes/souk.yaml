@@ -78,7 +78,7 @@ spec:
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - { name: SOUK_P2P_PUBLIC, value: $(POD_NAME).souk-peers:9080 }
             - { name: SOUK_JOIN, value: souk-peers:9080 }
-            # For e-mail, which alerts need too, add the key smtp-url to the secret, and this line:
+            # For email, which alerts need too, add the key smtp-url to the secret, and this line:
             # - { name: SOUK_SMTP_URL_FILE, value: /etc/souk/smtp-url }
             # For a heartbeat to your monitor, add the key heartbeat-url, and this line:
             # - { name: SOUK_HEARTBEAT_URL_FILE, value: /etc/souk/heartbeat-url }

@@ -1,6 +1,6 @@
 /**
- * Lets shoppers ask for one e-mail when a sold-out variant is available again. The request is deleted once
- * that e-mail is queued. Shoppers confirm their address by opening a link, unless their account has already
+ * Lets shoppers ask for one email when a sold-out variant is available again. The request is deleted once
+ * that email is queued. Shoppers confirm their address by opening a link, unless their account has already
  * verified it. Staff see who is waiting under Customers → Back in stock. The guide is
  * docs/extending/shoppers.md.
  */
@@ -189,9 +189,9 @@ function findItem(shop: Shop, { params }: Pick<UrlParts, 'params'>) {
 }
 
 /**
- * Sends an e-mail with a signed confirmation link. No request is stored until the link is used, so a stranger
- * can neither fill the waiting list nor put somebody else on it. Returns false if the e-mail can't be queued.
- * Each form has its own `formKey`, so a form that is sent twice causes one e-mail, and a new form another.
+ * Sends an email with a signed confirmation link. No request is stored until the link is used, so a stranger
+ * can neither fill the waiting list nor put somebody else on it. Returns false if the email can't be queued.
+ * Each form has its own `formKey`, so a form that is sent twice causes one email, and a new form another.
  */
 async function askToConfirm(
   shop: WritableShop,
@@ -274,8 +274,8 @@ function createHandler({ html }: Souk, requests: Requests, method: 'GET' | 'POST
 }
 
 /**
- * E-mails everybody who waits for one of the product's `variants`, and then deletes their requests. If the node
- * fails in between, the event is delivered again. Nobody gets a second e-mail then, because the mail's `key` has
+ * Emails everybody who waits for one of the product's `variants`, and then deletes their requests. If the node
+ * fails in between, the event is delivered again. Nobody gets a second email then, because the mail's `key` has
  * the event's id.
  */
 async function notifyWaiting(

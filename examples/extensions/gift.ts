@@ -1,6 +1,6 @@
 /**
  * Adds a gift message to the checkout, and a field for a name tag to the products that are tagged `gift`.
- * Souk validates both fields, and shows them on the order, the packing slip and the e-mails. The guide is
+ * Souk validates both fields, and shows them on the order, the packing slip and the emails. The guide is
  * docs/extending/checkout.md.
  */
 

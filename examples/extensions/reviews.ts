@@ -160,7 +160,7 @@ type Form = { readonly stars?: string | number; readonly author?: string; readon
 type OrderPage = { items: { status: string; current: { lines: { variant: string }[] } }[] }
 
 /**
- * Returns whether a paid or shipped order with this e-mail address still contains the product, after all
+ * Returns whether a paid or shipped order with this email address still contains the product, after all
  * edits and returns. Only the latest 100 orders are checked, including those placed as a guest.
  */
 async function hasBought(shop: WritableShop, email: string, { variants }: Product): Promise<boolean> {

@@ -14,7 +14,7 @@ import { noteRoutes, orderNotes } from './notes.ts'
 import { firstVerification, verificationMail, verificationRoutes, verificationOffer } from './verification.ts'
 
 /**
- * The customers feature. It groups orders and accounts into customers by e-mail address, and lets staff write
+ * The customers feature. It groups orders and accounts into customers by email address, and lets staff write
  * notes. It also lets a shopper verify their account's address, after which the account shows the guest
  * orders placed with that address.
  */

@@ -1,5 +1,5 @@
 /**
- * Verifies an account's e-mail address through an e-mailed link. A verified account can see the orders that
+ * Verifies an account's email address through an emailed link. A verified account can see the orders that
  * guests placed with that address.
  *
  * The link works only while logged in to that account. Otherwise an attacker could register a victim's
@@ -79,7 +79,7 @@ async function verify({ shop, user }: UserRequest, token: string): Promise<void>
   await customersOf(shop).verifyEmail(user, since)
 }
 
-/** Renders the offer to verify an account's address, unless it is verified or the shop sends no e-mail. */
+/** Renders the offer to verify an account's address, unless it is verified or the shop sends no email. */
 export async function verificationOffer({ node, i18n }: AppContext, user: UserId): Promise<Html | ''> {
   const account = node.mail.isConfigured() ? await bestEffort(node.users.describe(user)) : null
   if (account?.user.email === undefined || account.user.isEmailVerified) return ''
@@ -139,7 +139,7 @@ export const verificationRoutes = [
   ]),
 ]
 
-/** The e-mail that contains the verification link. The link is valid for a day. */
+/** The email that contains the verification link. The link is valid for a day. */
 export const verificationMail: MailRule = {
   on: 'account.verification-requested',
   to: 'customer',

@@ -1,4 +1,4 @@
-/** The e-mail that delivers a card. */
+/** The email that delivers a card. */
 
 import { opening, paragraph, button, type MailRule } from '#http/core/ui/mail/content.ts'
 import type { ShopEvent } from '#node/api.ts'
@@ -6,7 +6,7 @@ import { revealCode } from './codes.ts'
 import type { giftCardsModule } from './node/module.ts'
 import { balancePath, describeCard, toCardHref } from './storefront.ts'
 
-/** The e-mail with a card's code. The admin's preview hides the code. */
+/** The email with a card's code. The admin's preview hides the code. */
 export const giftCardMail: MailRule<ShopEvent<typeof giftCardsModule>> = {
   on: 'gift-card.delivery-requested',
   to: 'customer',

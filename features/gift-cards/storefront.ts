@@ -32,7 +32,7 @@ import { giftCardsOf } from './service.ts'
 /** The path of the page that checks a card's balance. */
 export const balancePath = '/gift-card'
 
-/** Returns the texts of a card, for its page and its e-mail. A text with a link is left out, as possible spam. */
+/** Returns the texts of a card, for its page and its email. A text with a link is left out, as possible spam. */
 export function describeCard({ i18n, branding }: AppContext, card: GiftCard) {
   const { message, from } = card.recipient ?? {}
   const [text, name] = [message, from]

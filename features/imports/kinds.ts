@@ -105,7 +105,7 @@ export function applyChoice(
   const fields = 'oldUrl' in fixed ? { ...fixed, ...listOldUrlFields(given, kind) } : fixed
   const header = chooseColumns(translate?.(given) ?? given, fields, columns)
   const map = mapColumns(header, fields)
-  // If the first line contains an e-mail address, the file has no header row, and the "titles" are really a
+  // If the first line contains an email address, the file has no header row, and the "titles" are really a
   // person's data. Blank them, because titles are shown in the import job, which every staff role can read.
   if (beginsWithAddress(given)) map.titles.fill('')
   const found = kind === 'products' ? listMetafields(header, chosenMetafields) : []

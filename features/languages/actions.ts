@@ -152,6 +152,6 @@ export async function saveChanges(visit: AdminVisit, locale: string, changes: Ch
     permission === 'system' ? 'system' : 'other',
   )
   if (system.length > 0) requireFreshLogin(visit)
-  // Write the texts about payment first, because the e-mail to the owners lists only the first changes.
+  // Write the texts about payment first, because the email to the owners lists only the first changes.
   return await writeEntries(visit.shop, locale, [...system, ...other])
 }

@@ -67,7 +67,7 @@ function isLocalized({ routes }: AppContext, href: string): boolean | undefined 
 }
 
 /**
- * The paths that keep working below the prefix of a language that is no longer published, because e-mails and
+ * The paths that keep working below the prefix of a language that is no longer published, because emails and
  * payment providers link to them: an order's pages, the withdrawal form, and the links of the mailing list.
  */
 const lastingPaths = /^\/(orders\/o[\da-f]{32}|(withdraw|unsubscribe|subscribe\/confirm)$)/

@@ -13,7 +13,7 @@ import { isLocale, isPrivatePath } from './standard-urls.ts'
 
 /**
  * Matches paths that look like pages: words, with no extension other than `.htm`, `.html` or `.pdf`. This
- * excludes e-mail addresses, markup and asset files.
+ * excludes email addresses, markup and asset files.
  */
 const pagePath = /^(?:\/(?:[\p{L}\p{M}\p{N}_,+~™®-]|%20)+)+(?:\.(?:html?|pdf))?$/u
 const probedPrefix = /\/(?:wp-|cgi-bin|phpmyadmin|phpinfo|actuator|administrator|xmlrpc|_)/

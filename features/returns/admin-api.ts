@@ -54,7 +54,7 @@ export const adminWithdrawalRoutes = [
     },
   }),
   administrator('orders:write').post('/api/admin/withdrawals/{id}/decline', {
-    summary: 'Decline a return, and e-mail the message to its customer. Idempotent',
+    summary: 'Decline a return, and email the message to its customer. Idempotent',
     body: declineBody,
     response: withdrawalResponse,
     handler: async ({ shop, context, body }) => {

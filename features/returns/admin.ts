@@ -160,7 +160,7 @@ const receiptTexts: Readonly<Record<Withdrawal['receipt'], string>> = {
 
 /**
  * Renders a `mailto:` link with which staff can send the full receipt by hand. Returns '' if the shop has
- * already e-mailed the full receipt, or the statement was erased.
+ * already emailed the full receipt, or the statement was erased.
  */
 function receiptLink(shop: AppContext, { id, receivedAt, statement, receipt }: Withdrawal): Html | '' {
   if (statement === undefined || receipt === 'full') return ''
@@ -253,7 +253,7 @@ const editor = new Editor({
   }),
 })
 
-/** Shows a withdrawal. A return has a page of its own, but the merchant's older e-mails link here. */
+/** Shows a withdrawal. A return has a page of its own, but the merchant's older emails link here. */
 async function showWithdrawal(visit: AdminVisit): Promise<View | Response> {
   const { id, return: request } = await withdrawalsOf(visit.shop).get(pathWithdrawal(visit.context))
   return request ? seeOther(visit.shop, `${returnsPath}/${id}`) : await editor.show(visit)

@@ -33,7 +33,7 @@ function receiptPanel(shop: AppContext, withdrawal: Withdrawal, statement: State
 }
 
 /**
- * Returns the e-mail that confirms a withdrawal to the consumer. Unless it is about a return, it reveals
+ * Returns the email that confirms a withdrawal to the consumer. Unless it is about a return, it reveals
  * nothing about the order, because the sender's identity is not verified.
  */
 function describeReceipt(
@@ -44,7 +44,7 @@ function describeReceipt(
   if (withdrawal.return) return draftReturn(shop, withdrawal, 'requested')
   const { i18n } = shop
   const isFull = withdrawal.receipt === 'full'
-  // Repeat the typed text only if the e-mail address matches a paid or shipped order. Anybody can enter any
+  // Repeat the typed text only if the email address matches a paid or shipped order. Anybody can enter any
   // address, so the form could otherwise be used to send spam.
   const statement = isFull
     ? typed
@@ -95,9 +95,9 @@ function describeWithdrawal(shop: AppContext, withdrawal: Withdrawal, statement:
 }
 
 /**
- * Returns the e-mail about a return to its customer: where to send the parcel, why staff have declined it, or
+ * Returns the email about a return to its customer: where to send the parcel, why staff have declined it, or
  * that they have closed it. It goes to the order's current address, because its link opens the order. `state` is
- * that of the e-mail's event, because the admin shows and resends the e-mail after the return has moved on.
+ * that of the email's event, because the admin shows and resends the email after the return has moved on.
  */
 async function draftReturn(
   shop: AppContext,
@@ -130,7 +130,7 @@ async function draftReturn(
 }
 
 // Use the language of the matched order. That reveals the match only to the order's customer, because a
-// statement matches an order only if it has the order's e-mail address.
+// statement matches an order only if it has the order's email address.
 const findLocale: Rule['findLocale'] = async ({ node }, { withdrawal }) =>
   withdrawal?.order
     ? (await node.orders.get(withdrawal.order.id)).order.locale
@@ -149,7 +149,7 @@ function withStatement(
   }
 }
 
-/** The e-mails about a withdrawal. */
+/** The emails about a withdrawal. */
 export const withdrawalMails: readonly Rule[] = [
   { on: 'withdrawal.received', to: 'customer', draft: withStatement(describeReceipt), findLocale },
   {
@@ -162,7 +162,7 @@ export const withdrawalMails: readonly Rule[] = [
   {
     on: 'withdrawal.closed',
     to: 'customer',
-    // Skip the e-mail if staff have reopened the return meanwhile.
+    // Skip the email if staff have reopened the return meanwhile.
     draft: (shop, { withdrawal }) =>
       withdrawal?.statement && findOutcome(withdrawal) === 'closed'
         ? draftReturn(shop, withdrawal, 'closed')

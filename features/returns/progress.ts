@@ -1,4 +1,4 @@
-/** What has become of a return and of each of its units, as pages and e-mails say it. */
+/** What has become of a return and of each of its units, as pages and emails say it. */
 
 import { sumBy } from 'es-toolkit/math'
 import { listEvents, listEventsOf } from '#node/shop/orders/ledger/events.ts'

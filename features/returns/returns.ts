@@ -1,4 +1,4 @@
-/** What the pages, endpoints and e-mails of returns share. */
+/** What the pages, endpoints and emails of returns share. */
 
 import { hash } from 'node:crypto'
 import type { z } from 'zod'
@@ -137,7 +137,7 @@ export function describeItems(
 
 /**
  * Records a return of the visitor's order, and returns its id. The same `items` with the same idempotency `key`
- * are the same return. The statement has no typed text, and its e-mail goes only to the order's address.
+ * are the same return. The statement has no typed text, and its email goes only to the order's address.
  * @throws `too-many-requests`, `invalid-request` for a size that is not offered, and the errors of
  * `withdrawals.requestReturn`
  */

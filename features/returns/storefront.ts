@@ -106,14 +106,14 @@ function reviewView(shop: AppContext, statement: Statement, key: string, failure
 
 /**
  * Renders the message for when the shop could not record a withdrawal. It tells the consumer to send a letter
- * or an e-mail instead, which also meets the legal deadline.
+ * or an email instead, which also meets the legal deadline.
  */
 function failureHtml(shop: AppContext, statement: Statement, isUnknown: boolean): Html {
   const { i18n, node } = shop
   const { seller, country } = node.quotes.checkoutSettings
   const imprint = node.content.findLegalPage('imprint')
-  // Offer the merchant's own e-mail address. Showing it reveals nothing, because replies to the shop's
-  // e-mails already go to that address.
+  // Offer the merchant's own email address. Showing it reveals nothing, because replies to the shop's
+  // emails already go to that address.
   const { merchantAddress, senderAddress } = node.settings.read(mailSetting).value
   const email = merchantAddress ?? senderAddress
   const draft = { subject: i18n.t('withdraw.title'), body: factsText(shop, listFacts(shop, statement)) }
@@ -188,7 +188,7 @@ const form = shopperForm({
 })
 
 /**
- * Returns the form's initial values. The name and e-mail address are prefilled only from the visitor's own
+ * Returns the form's initial values. The name and email address are prefilled only from the visitor's own
  * order or account, so an order number in the URL reveals nothing about another customer.
  */
 async function prefill({ shop, context, shopper }: Visit): Promise<FormValues> {
@@ -233,7 +233,7 @@ export function orderWithdrawalLink(shop: AppContext, { found }: ShopperOrder): 
 
 /**
  * The pages of the withdrawal form. They work even if the shop no longer offers the form, because earlier
- * e-mails may link to them.
+ * emails may link to them.
  */
 export const withdrawalPages = [
   visitors.get(withdrawPath, costs.remote, async (visit) => {
@@ -256,7 +256,7 @@ export function withdrawalButton(shop: SharedContext): StorefrontParts {
 }
 
 /**
- * Returns the link that leads to the withdrawal function from a customer's e-mails, if the shop offers it.
+ * Returns the link that leads to the withdrawal function from a customer's emails, if the shop offers it.
  */
 export function listWithdrawalLinks(shop: AppContext, buyer?: Contact): MailLink[] {
   return offersWithdrawal(shop, buyer) ? [{ label: shop.i18n.t('withdraw.link'), path: withdrawPath }] : []

@@ -325,7 +325,7 @@ export const staffOrderRoutes = [
     },
   }),
   administrator('orders:write').put('/api/admin/orders/{id}/payment-method', {
-    summary: 'Change how an unpaid order will be paid, and e-mail that to the customer',
+    summary: 'Change how an unpaid order will be paid, and email that to the customer',
     headers: orderChangeSpec.headers,
     problems: orderChangeSpec.problems,
     body: requestObject('PaymentMethodChange', {
@@ -344,7 +344,7 @@ export const staffOrderRoutes = [
     },
   }),
   administrator('orders:write').post('/api/admin/orders/{id}/payment-requests', {
-    summary: 'E-mail the customer how to pay what is due',
+    summary: 'Email the customer how to pay what is due',
     headers: changeHeaders,
     response: 'Queued',
     handler: async ({ shop, context }) => {

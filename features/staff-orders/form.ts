@@ -101,7 +101,7 @@ function listRows(typed: FormValues): number[] {
 export const noGroup = '-'
 
 /**
- * Returns the values of a new order's form with `listedGroup`, the group that lists the typed e-mail address.
+ * Returns the values of a new order's form with `listedGroup`, the group that lists the typed email address.
  * It applies unless staff choose a `group`.
  */
 export async function withListedGroup(

@@ -13,8 +13,8 @@ const describeChange = withEarlierOrders((shop, order, number, earlier) => ({
 }))
 
 /**
- * E-mails the changed order to the customer after a credit. Sends nothing if the credit belongs to an
- * exchange, or if it has canceled the whole order, because those cases have their own e-mails. So does a
+ * Emails the changed order to the customer after a credit. Sends nothing if the credit belongs to an
+ * exchange, or if it has canceled the whole order, because those cases have their own emails. So does a
  * credit by the system, which rounds a payment.
  */
 const describeCredit: MailRule['draft'] = (shop, event) => {
@@ -29,7 +29,7 @@ const describeCredit: MailRule['draft'] = (shop, event) => {
 }
 
 /**
- * Chooses the e-mail after staff have voided a credit or a write-off. Voiding a credit changes the order's
+ * Chooses the email after staff have voided a credit or a write-off. Voiding a credit changes the order's
  * items or total, so the customer gets the changed order, even if nothing is due. Voiding a write-off only
  * makes money due again, so the customer is asked to pay.
  */
@@ -41,12 +41,12 @@ const describeVoid: MailRule['draft'] = (shop, event) => {
     : (kind === 'write-off-voided' ? requestPayment : describeChange)(shop, event)
 }
 
-/** The e-mails about an edit or a credit, and the request for a payment. */
+/** The emails about an edit or a credit, and the request for a payment. */
 export const staffOrderMails: readonly MailRule[] = [
   { on: 'order.edited', to: 'customer', draft: describeChange },
   { on: 'order.credited', to: 'customer', draft: describeCredit },
   { on: 'order.payment-requested', to: 'customer', draft: requestPayment },
-  // Ask for the money again if staff void a payment, because an earlier e-mail told the customer that the
+  // Ask for the money again if staff void a payment, because an earlier email told the customer that the
   // payment had arrived.
   { on: 'order.payment-voided', to: 'customer', draft: requestPayment },
   { on: 'order.voided', to: 'customer', draft: describeVoid },

@@ -49,7 +49,7 @@ function findLinkToPay(shop: AppContext, order: OrderRecord): string | null {
   return `${shop.shopUrl}/orders/${order.id}?token=${getOrderLinks(shop).sign('payment', order)}`
 }
 
-/** Renders the link to pay, and the button that e-mails the customer how to pay. */
+/** Renders the link to pay, and the button that emails the customer how to pay. */
 function requestMenu({ shop }: AdminVisit, order: OrderRecord): Html | '' {
   const url = findLinkToPay(shop, order)
   const copy = { name: 'link', label: t('Link to pay'), attributes: html`readonly` }

@@ -9,7 +9,7 @@ import { mailingListSetting } from './schemas.ts'
 import { subscribersOf } from './service.ts'
 
 /**
- * Returns whether shoppers can subscribe: the mailing list is enabled, and e-mail is set up. It reads only
+ * Returns whether shoppers can subscribe: the mailing list is enabled, and email is set up. It reads only
  * settings, so the pages that call it remain the same for all visitors and can be cached.
  */
 export function isListOffered({ node: { settings } }: SharedContext): boolean {
@@ -29,7 +29,7 @@ export function getWording({ i18n, branding }: SharedContext): string {
 }
 
 /**
- * E-mails a confirmation link to an address that wants to subscribe. The result does not reveal whether the
+ * Emails a confirmation link to an address that wants to subscribe. The result does not reveal whether the
  * address is already subscribed.
  * @throws `not-found` while the list is not offered, `too-many-requests`, `no-primary`, `outcome-unknown`
  */

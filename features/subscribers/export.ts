@@ -11,7 +11,7 @@ import { toLinkPath } from './schemas.ts'
 import { subscribersOf } from './service.ts'
 
 /**
- * The query of an export. An export has only one status, so that staff can't accidentally e-mail people who
+ * The query of an export. An export has only one status, so that staff can't accidentally email people who
  * have unsubscribed.
  */
 export const exportQuery = partQuery.extend({

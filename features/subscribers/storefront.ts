@@ -1,5 +1,5 @@
 /**
- * The storefront side of the mailing list: the sign-up forms, the confirmation e-mail, and the pages that
+ * The storefront side of the mailing list: the sign-up forms, the confirmation email, and the pages that
  * confirm and unsubscribe.
  */
 
@@ -118,7 +118,7 @@ const whileOffered = (handler: (visit: Visit) => PageResult) => (visit: Visit) =
 
 /**
  * Renders the page that a confirmation or unsubscribe link opens. Nothing changes until the visitor presses
- * its button, because e-mail security scanners open links automatically.
+ * its button, because email security scanners open links automatically.
  */
 async function linkView(visit: Visit, kind: keyof typeof linkPaths): Promise<View> {
   const { shop } = visit
@@ -166,7 +166,7 @@ export const subscriberPages = [
 ]
 
 /**
- * The e-mail with the confirmation link. It contains no text that the requester typed, so it can't be abused
+ * The email with the confirmation link. It contains no text that the requester typed, so it can't be abused
  * to send messages to others.
  */
 export const confirmationMail: MailRule<ShopEvent<typeof subscribersModule>> = {

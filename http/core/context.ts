@@ -46,7 +46,7 @@ export type HttpOptions = {
   /** The shop's external base URL, equal on all nodes. Null if it is not configured. */
   readonly publicUrl: string | null
   /**
-   * The base URL for absolute links, as in e-mails. It defaults to `publicUrl`, or else the node's own URL.
+   * The base URL for absolute links, as in emails. It defaults to `publicUrl`, or else the node's own URL.
    */
   readonly shopUrl?: string
   /** The admin's own base URL, equal on all nodes. By default the admin shares the storefront's host. */
@@ -248,7 +248,7 @@ export function createServices(
     publicUrl,
     signer,
     ...createAuthServices(options, clientIps, hosts),
-    /** The base URL for absolute links, as in e-mails. */
+    /** The base URL for absolute links, as in emails. */
     shopUrl,
     /** The base URL for links to the admin and to the cluster console (`/cluster`). */
     adminUrl: hosts.adminUrl ?? shopUrl,

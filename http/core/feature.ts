@@ -35,7 +35,7 @@ export type Feature = {
   readonly assets?: readonly AssetSource[]
   /** The JSON format of the events that the feature's module emits, or one for each kind of subject. */
   readonly events?: EventFormat | readonly EventFormat[]
-  /** The rules for which event triggers which e-mail, and to whom. */
+  /** The rules for which event triggers which email, and to whom. */
   readonly mails?: readonly MailRule[]
   /** The extra fields in the feature's error responses, for the OpenAPI document. */
   readonly problemFields?: Readonly<Record<string, z.ZodOptional>>
@@ -110,7 +110,7 @@ function joinParts(features: readonly Feature[]) {
     file: assets.flatMap(({ files }) => files.map(String)),
     'event subject': formats.map((format) => format.subject),
     'event field': formats.flatMap(({ fields }) => Object.keys(fields)),
-    'e-mail': mails.map(({ on, to }) => `about ${on} for the ${to}`),
+    email: mails.map(({ on, to }) => `about ${on} for the ${to}`),
     'problem field': problemFields.map(([name]) => name),
   }
   for (const [what, declared] of Object.entries(names)) assertUnique(what, declared)
@@ -124,8 +124,7 @@ function joinParts(features: readonly Feature[]) {
       assert(isForOperators(path), `the staff route ${path} is below /admin or /api/admin`)
   }
   const events = combineEventFormats(formats)
-  for (const { on } of mails)
-    assert(events.types.includes(on), `there is an event ${on}, which has an e-mail`)
+  for (const { on } of mails) assert(events.types.includes(on), `there is an event ${on}, which has an email`)
   const listMailed = (audience: MailRule['to']) =>
     mails.filter(({ to }) => to === audience).map(({ on }) => on)
   return {

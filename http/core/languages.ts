@@ -28,7 +28,7 @@ export const languageProviders = defineSlot<{
 }>()
 
 /**
- * Returns the context in which pages, e-mails and documents are rendered in the language `locale`. Its `i18n`
+ * Returns the context in which pages, emails and documents are rendered in the language `locale`. Its `i18n`
  * has that language's messages and the merchant's translations, and its `branding` is translated.
  *
  * `shop` may itself be the context of any language. Without a `locale`, the result is the context of the
@@ -81,7 +81,7 @@ export function inRequestLanguage(shop: AppContext, context: Context): AppContex
 }
 
 /**
- * Returns the locale to store with a shopper's request, so that the e-mail about it has the language of the
+ * Returns the locale to store with a shopper's request, so that the email about it has the language of the
  * page. Returns undefined for the shop's own language.
  */
 export function getLocaleToStore({ inOwnLanguage, i18n }: AppContext): string | undefined {

@@ -138,7 +138,7 @@ interface CoreServices extends Environment, Ports {
 
   // Restored and cloned clusters
 
-  /** Decides whether this cluster may act on the outside world, for example by sending an e-mail. */
+  /** Decides whether this cluster may act on the outside world, for example by sending an email. */
   readonly fence: TimelineFence
   /** Remembers the runs of each member, to detect a node that has started from an old copy of its disk. */
   readonly incarnations: IncarnationTracker

@@ -131,7 +131,7 @@ export async function listUnreplayed(
 /**
  * Erases personal data from the restored shop that is already erased in `head`, the shop's newest state. This
  * covers the two kinds of erasure that the bucket's lists of erased ids don't record: an account's previous
- * e-mail addresses, and an order's contact data whose erasure had to wait until the order was closed.
+ * email addresses, and an order's contact data whose erasure had to wait until the order was closed.
  */
 function eraseLikeHead(head: RestoringStores, { shop, connections }: RestoringStores): void {
   const pendingSql =

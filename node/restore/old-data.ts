@@ -31,8 +31,8 @@ function* listPendingOrders({ shop, local }: Stores): Generator<OrderId> {
 
 /**
  * Keeps a restored shop from repeating what the original shop may have done since the backup. It marks the
- * orders for review by staff, and discards the e-mails that were waiting to be sent. Staff can still send
- * each e-mail, with its original Message-ID. It also suspends the API keys, some of which the original shop
+ * orders for review by staff, and discards the emails that were waiting to be sent. Staff can still send
+ * each email, with its original Message-ID. It also suspends the API keys, some of which the original shop
  * may have revoked. The node must be stopped, and its new timeline must have begun. Idempotent.
  */
 export function holdOldData({ shop, local }: Stores): void {

@@ -87,7 +87,7 @@ export const nodeFlags = {
   'smtp-url': {
     value: 'URL',
     help:
-      'SMTP server for the shop’s e-mails: smtp://USER:PASSWORD@HOST:587, or smtps://; ' +
+      'SMTP server for the shop’s emails: smtp://USER:PASSWORD@HOST:587, or smtps://; ' +
       'other users can see a command line, so prefer the variable or the file',
   },
   'smtp-url-file': {
@@ -106,7 +106,7 @@ export const nodeFlags = {
   },
   'alert-after': {
     value: 'TIME',
-    help: 'how long a health issue must last before the owners get an e-mail',
+    help: 'how long a health issue must last before the owners get an email',
     schema: duration.refine((ms) => ms >= 1_000 && ms <= hourMs, 'from 1s to 1h'),
     fallback: '5m',
   },
@@ -299,7 +299,7 @@ export function checkFlags(given: ParsedFlags, hostName = hostname()) {
     adminHttp: given.adminHttp === null ? null : splitHostPort(given.adminHttp),
     https: checkHttpsFlags(given),
     shop: sharedAddress(given.shop, given.http),
-    /** The base URL for links in e-mails. */
+    /** The base URL for links in emails. */
     shopUrl: given.publicUrl ?? deriveNodeUrl(given.shop ?? given.http, nodeConfig.p2p),
     stopDelayMs: Math.max(given.stopDelay, given.dnsZone === null ? 0 : dnsStopDelayMs),
     trustedProxies: given.trustedProxy ?? new BlockList(),

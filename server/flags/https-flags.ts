@@ -69,7 +69,7 @@ export const httpsFlags = {
   'acme-email': {
     value: 'ADDRESS',
     help: "contact address for the certificate authority; Let's Encrypt sends it no warnings",
-    schema: z.email('an e-mail address'),
+    schema: z.email('an email address'),
   },
   'tls-cert-file': {
     value: 'FILE',

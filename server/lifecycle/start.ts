@@ -69,7 +69,7 @@ export async function startServing(parts: ProcessParts, shutdown: Shutdown): Pro
   if (publicUrl === null)
     logger.warn(
       { shopUrl },
-      'links in e-mails and feeds point to this node; set --public-url to the shop’s URL',
+      'links in emails and feeds point to this node; set --public-url to the shop’s URL',
     )
 }
 

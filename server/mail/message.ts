@@ -1,6 +1,6 @@
 /**
- * Converts an e-mail to the form that nodemailer sends, with its texts and inline images already encoded.
- * That takes less processor time than letting nodemailer encode them for each e-mail.
+ * Converts an email to the form that nodemailer sends, with its texts and inline images already encoded.
+ * That takes less processor time than letting nodemailer encode them for each email.
  */
 
 import { Transform } from 'node:stream'
@@ -10,7 +10,7 @@ import type { OutgoingMail } from '#node/shop/mail/port.ts'
 
 /**
  * The MIME part of each inline image. The composer passes the same object for the logo, and for a product's
- * photo, in every e-mail. So each image is encoded once, and is forgotten together with that object.
+ * photo, in every email. So each image is encoded once, and is forgotten together with that object.
  */
 const imageParts = new WeakMap<Attachment, Promise<Buffer>>()
 
@@ -63,7 +63,7 @@ async function encodeText(type: string, text: string, encoding: 'quoted-printabl
   return { raw: `${headers}\r\n\r\n${wrap(encode(text.replaceAll(/\r?\n/g, '\r\n')))}` }
 }
 
-/** Returns the argument of nodemailer's `sendMail` for an e-mail. */
+/** Returns the argument of nodemailer's `sendMail` for an email. */
 export async function toMessage({
   from,
   senderName,
@@ -85,7 +85,7 @@ export async function toMessage({
     to: { name: '', address: to },
     ...(replyTo !== undefined && { replyTo: { name: '', address: replyTo } }),
     attachments: await Promise.all(attachments.map(toAttachment)),
-    // Mark the e-mail as automatic, so that out-of-office assistants don't reply to it (RFC 3834).
+    // Mark the email as automatic, so that out-of-office assistants don't reply to it (RFC 3834).
     headers: { 'Auto-Submitted': 'auto-generated' },
   }
 }

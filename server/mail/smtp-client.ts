@@ -20,8 +20,8 @@ const probeTimeoutMs = 15_000
 const poolOptions = {
   pool: true,
   /**
-   * Exim delivers only the first ten e-mails of a connection at once (`smtp_accept_queue_per_connection`).
-   * Further e-mails would wait for its next queue run, which Debian starts every 30 minutes.
+   * Exim delivers only the first ten emails of a connection at once (`smtp_accept_queue_per_connection`).
+   * Further emails would wait for its next queue run, which Debian starts every 30 minutes.
    */
   maxMessages: 10,
   /**
@@ -97,7 +97,7 @@ async function openProbe(server: SmtpServer, name: string) {
 
 function findFailedStep({ code, command, message }: NodemailerError): SmtpResponse['failedAt'] {
   // `ESTREAM` means that a probe has succeeded: the server accepted the envelope, and nodemailer then read
-  // the probe's failing stream. No other e-mail has a stream that fails.
+  // the probe's failing stream. No other email has a stream that fails.
   if (code === 'ESTREAM') return null
   if (code === 'EAUTH') return 'login'
   if (code === 'EMESSAGE' || command === 'DATA') return 'message'
@@ -121,7 +121,7 @@ function redactPassword(text: string, { auth }: SmtpServer): string {
 }
 
 /**
- * Returns an SMTP client that reuses its connections for consecutive e-mails. `machine` is this machine's
+ * Returns an SMTP client that reuses its connections for consecutive emails. `machine` is this machine's
  * host name.
  */
 export function createSmtpClient(server: SmtpServer, machine = hostname()): SmtpClient {
@@ -148,7 +148,7 @@ export function createSmtpClient(server: SmtpServer, machine = hostname()): Smtp
       } catch (caught) {
         const error = caught as NodemailerError
         const failedAt = findFailedStep(error)
-        // If the server refused the sender, use new connections for the next e-mail. The refusal may concern
+        // If the server refused the sender, use new connections for the next email. The refusal may concern
         // only this session, for example if its login has expired or it has reached its message quota.
         if (failedAt === 'sender' && current === used) current = null
         const text = redactPassword(error.response ?? error.message, server)

@@ -11,7 +11,7 @@ export type SmtpServer = {
    */
   readonly tls: 'implicit' | 'starttls' | 'opportunistic' | 'off'
   readonly auth: { readonly user: string; readonly pass: string } | null
-  /** How many e-mails the server takes from this shop at once, or null if that is not known. */
+  /** How many emails the server takes from this shop at once, or null if that is not known. */
   readonly connectionsMax: number | null
 }
 

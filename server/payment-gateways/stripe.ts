@@ -301,7 +301,7 @@ class StripeGateway implements PaymentGateway {
       // parameters.
       const ownKey = `${key}-${expiry ?? 0}${suffix}`
       const result = await send(session, ownKey)
-      // If Stripe rejects the request, retry without the e-mail address. Stripe accepts fewer addresses than
+      // If Stripe rejects the request, retry without the email address. Stripe accepts fewer addresses than
       // the shop does, and without one, its page asks the shopper.
       const isRejected = 'failure' in result && result.failure === 'rejected' && session.email !== null
       return isRejected ? await send({ ...session, email: null }, `${ownKey}-anonymous`) : result

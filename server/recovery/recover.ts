@@ -241,7 +241,7 @@ function listNextSteps({ shop }: RecoveryStores, { isCopy }: RecoveryMarker): st
     `New orders come after ${shop.orders.newestNumber()}. Compare recent ` +
     'payments with your payment provider.\n' +
     'Older orders wait at /admin/orders/review until staff release them. ' +
-    'E-mails that were waiting are not sent.\n' +
+    'Emails that were waiting are not sent.\n' +
     'API keys are refused until an owner confirms the staff and the keys at /admin/staff.\n' +
     'Start this node as before. Every other node: set its directory aside, ' +
     'then run `souk join` with a new token, or\n' +

@@ -132,7 +132,7 @@ function closeRestored(stores: RestoringStores, erasedCount: number): string[] {
     'compare the payments since that time with your payment provider: ' +
       'orders that are not in the backup may have been paid',
     'older orders wait at /admin/orders/review until staff release them; ' +
-      'e-mails that were waiting are not sent',
+      'emails that were waiting are not sent',
     'API keys are refused until an owner confirms the staff and the keys at /admin/staff: ' +
       'first revoke again those that were revoked since that time',
     'old hosts stop by themselves only if this node starts with the same cluster secret and --backup-to',

@@ -139,7 +139,7 @@ describe('the accessibility checker (axe) and the browser console', needs(chromi
   const paymentUrl = 'https://www.paypal.test/'
   const shop = visitedShop(fill, 1, { publicUrl: 'http://127.0.0.1' }, {}, [connectPayPal().port])
 
-  /** Returns the link that the password reset e-mail would contain. */
+  /** Returns the link that the password reset email would contain. */
   const passwordPage = async (): Promise<string> => {
     const path = '/api/admin/events?types=account.password-forgotten'
     const { json } = await fetchFrom(shop.app, path, { headers: asAdmin })

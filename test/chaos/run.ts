@@ -186,7 +186,7 @@ class Run {
     await this.#providers.settle()
     await recordEnd(this.#cluster, this.#shoppers)
     await recordStock(this.#cluster, this.#manager)
-    print('Waiting for the last e-mails and webhooks')
+    print('Waiting for the last emails and webhooks')
     await this.#mailboxes.record()
     await this.#providers.record()
     await this.#cards.record()

@@ -43,7 +43,7 @@ export function countShopFaults(history: History): { readonly [what: string]: nu
   const countScenarios = (kind: string): number =>
     history.final('scenario').filter(({ record }) => record.kind === kind).length
   return {
-    'deferred e-mails': history.final('mail')[0]?.record.deferrals ?? 0,
+    'deferred emails': history.final('mail')[0]?.record.deferrals ?? 0,
     'hung backup directories': countFaults('hung backup directory'),
     'failed fsyncs': countFaults('failing fsync'),
     'power cuts': countFaults('power cut'),

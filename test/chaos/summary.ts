@@ -222,7 +222,7 @@ export function renderMarkdown(summary: Summary): string {
     '',
     ...table(summary.operationsByKind),
     '',
-    '## Payments and e-mail',
+    '## Payments and email',
     '',
     ...table([summary.providers]),
     '',

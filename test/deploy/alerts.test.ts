@@ -92,7 +92,7 @@ async function leaveAlone(shop: TestShop): Promise<string> {
   return token
 }
 
-/** Switches e-mail on, and places an order with an e-mail address. */
+/** Switches email on, and places an order with an email address. */
 async function orderWithMail({ app, cluster }: TestShop): Promise<void> {
   cluster.network.hasSmtp = () => true
   await app.node.settings.update(mailSetting, (old) => ({ ...old, senderAddress: 'shop@example.org' }))

@@ -128,14 +128,14 @@ test.for([
   for (const other of ['000001', '000003']) expect(text).toContain(`${prefix}-${other}`)
 })
 
-test('the list of e-mails leaves out and reports an e-mail that fails', async () => {
+test('the list of emails leaves out and reports an email that fails', async () => {
   const { app } = await setUp()
   const isBad = (name: string, values?: { number?: string }) =>
     name.startsWith('mail.') && values?.number === 'S-000002'
   using _t = failOn(I18n.prototype, 't', isBad)
   const subjects = (await app.node.mail.previews.list()).items.map(({ mail }) => mail.subject).join()
   expect(subjects).toMatch(/S-000003.*S-000001/)
-  expect(readTrouble(app)).toContain('e-mail preview: event')
+  expect(readTrouble(app)).toContain('email preview: event')
 })
 
 test('a product whose text can’t be indexed is reported, and other products are found', async () => {

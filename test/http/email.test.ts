@@ -1,4 +1,4 @@
-/** E-mail addresses of real people, wherever the shop takes one. */
+/** Email addresses of real people, wherever the shop takes one. */
 
 import { expect, test } from 'vitest'
 import { emailField } from '#http/core/routes/request-schemas.ts'
@@ -19,7 +19,7 @@ test.each([
   'jörg@example.de',
   'a..b.@docomo.ne.jp',
   'a@example.xn--p1ai',
-])('the e-mail address %s is stored unchanged', (email) => {
+])('the email address %s is stored unchanged', (email) => {
   expect(emailField.parse(email)).toBe(email)
 })
 
@@ -31,7 +31,7 @@ test.each([
   ['\u200e ada@example.org\u200b\u00a0', 'ada@example.org'],
   ['ａｄａ＠ｅｘａｍｐｌｅ．ｏｒｇ', 'ada@example.org'],
   ['o’brien@example.ie', "o'brien@example.ie"],
-])('the e-mail address %s is stored as %s', (email, expected) => {
+])('the email address %s is stored as %s', (email, expected) => {
   expect(emailField.parse(email)).toEqual(expected)
   expect(emailField.parse(formatEmail(expected))).toEqual(expected)
 })
@@ -51,11 +51,11 @@ test.each([
   'ada\r\nbcc:eve@example.org',
   'unassigned\u{40000}@example.org',
   `${'a'.repeat(238)}@möbel.example`,
-])('the invalid e-mail address %j is refused', (email) => {
+])('the invalid email address %j is refused', (email) => {
   expect(emailField.safeParse(email).success).toBe(false)
 })
 
-test('an e-mail address can’t add headers to a mailto link', () => {
+test('an email address can’t add headers to a mailto link', () => {
   expect(toMailtoUrl('a?bcc=eve@example.org')).toBe('mailto:a%3Fbcc%3Deve@example.org')
 })
 
@@ -81,7 +81,7 @@ test('an account is found under every spelling of its address', async () => {
   expect((await app.node.erasures.preview('jörg@möbel.example')).account).toBe(json['user']?.['id'])
 })
 
-test('order lookup, search and erasure find an e-mail address by both the Unicode and the Punycode form of its domain', async () => {
+test('order lookup, search and erasure find an email address by both the Unicode and the Punycode form of its domain', async () => {
   const { app } = await stockedShop()
   const shopper = new Shopper(app)
   await shopper.post('/cart/items', { sku: 'LAMP', quantity: '1', key: 'a' })

@@ -1,7 +1,7 @@
 // @module-tag slow
 
 /**
- * Tests that the operator learns of a lost quorum and of a damaged backup, through e-mail, /statusz, the
+ * Tests that the operator learns of a lost quorum and of a damaged backup, through email, /statusz, the
  * heartbeat URL and exit codes.
  */
 
@@ -28,12 +28,12 @@ async function setAddresses(cluster: TestCluster, node: string): Promise<void> {
 
 function waitForMail(smtp: TestSmtpServer, pattern: RegExp) {
   const find = () => smtp.mails.find(({ source }) => pattern.test(source))
-  return until(`an e-mail matches ${pattern}`, find, patienceMs)
+  return until(`an email matches ${pattern}`, find, patienceMs)
 }
 
-// This shop has no backup. With a backup, the survivor sends one more e-mail if the other nodes die before
+// This shop has no backup. With a backup, the survivor sends one more email if the other nodes die before
 // the survivor has learned that the last change was copied.
-test('the shop’s owner gets one e-mail when the quorum is lost, and one when it is back', async () => {
+test('the shop’s owner gets one email when the quorum is lost, and one when it is back', async () => {
   const smtp = await new TestSmtpServer().listen()
   onTestFinished(() => smtp.close())
   let pingCount = 0
@@ -83,7 +83,7 @@ test('the shop’s owner gets one e-mail when the quorum is lost, and one when i
   })
 }, 240_000)
 
-test('a damaged backup causes an alert e-mail, and a stale backup fails `souk backup verify --max-age`', async () => {
+test('a damaged backup causes an alert email, and a stale backup fails `souk backup verify --max-age`', async () => {
   const smtp = await new TestSmtpServer().listen()
   onTestFinished(() => smtp.close())
   const backups = temporaryDirectory()

@@ -1,5 +1,5 @@
 /**
- * An erased e-mail disappears from every file of every member, even in an idle shop and on a member that was
+ * An erased email disappears from every file of every member, even in an idle shop and on a member that was
  * down.
  */
 
@@ -15,7 +15,7 @@ import { ApiClient } from './api-client.ts'
 
 const email = 'ada.erased@example.test'
 
-/** Returns the files that contain the e-mail, ignoring case. */
+/** Returns the files that contain the email, ignoring case. */
 function findAddress(directory: string): string[] {
   return globSync('**', { cwd: directory }).filter((name) => {
     try {
@@ -32,7 +32,7 @@ function hasSearchKey(directory: string): boolean {
   return database.prepare('SELECT 1 FROM order_keys WHERE word = ?').get(email) !== undefined
 }
 
-test('after a customer’s data is erased, their e-mail address remains in no file of any node', async () => {
+test('after a customer’s data is erased, their email address remains in no file of any node', async () => {
   await withCluster({ nodes: 3 }, async (cluster, { primary }) => {
     const nodes = ['n1', 'n2', 'n3']
     const away = nodes.find((node) => node !== primary) ?? ''

@@ -73,7 +73,7 @@ export default { apiVersion: 1, name: 'files', role: 'catalog', setup(souk) {
   })
 } }`
 
-test('with the example extensions loaded, an e-mail that an extension queued is sent and its download link works after the queuing node crashes', async () => {
+test('with the example extensions loaded, an email that an extension queued is sent and its download link works after the queuing node crashes', async () => {
   const smtp = await new TestSmtpServer().listen()
   onTestFinished(() => smtp.close())
   const { cluster, close } = await prepareCluster({ env: { SOUK_SMTP_URL: smtp.url } })

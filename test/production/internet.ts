@@ -1,6 +1,6 @@
 /**
  * What a merchant has before the guide begins: three empty hosts, a domain, a certificate authority, a bucket
- * and e-mail.
+ * and email.
  */
 
 import { writeFileSync } from 'node:fs'

@@ -276,7 +276,7 @@ await step('A rehearsal beside the live shop sends nothing', async () => {
   assert.match(await (await fetch(`https://${copyDomain}`)).text(), /noindex[^]*copy-banner/)
   await callApi(spare, 'POST', 'review/finish', { issueDocuments: true, notify: true })
   const tried = await placeOrder(`https://${copyDomain}`)
-  await until('the copy has refused its e-mail', async () =>
+  await until('the copy has refused its email', async () =>
     (await callApi(spare, 'GET', 'mail')).includes('"problem":"copy"'),
   )
   await spare.wipe()
@@ -365,7 +365,7 @@ await step('All hosts are lost amid orders, and restored with only the recovery 
   await sh(`curl -fsS -o /dev/null --cacert root.pem ${shop}${image}`)
   assert.equal((await observe(await prepareOrder(browser, c))).problem, null)
   assert.deepEqual(await listLostPurchases(), lost)
-  await until('e-mail is still on', () => countMails([...confirmedAtMs.keys()].at(-1)!) > 0)
+  await until('email is still on', () => countMails([...confirmedAtMs.keys()].at(-1)!) > 0)
 })
 
 await step('Removing the package keeps the shop', async () => {

@@ -108,7 +108,7 @@ export function callApi(host: Host, method: string, path: string, body?: object)
 
 export const countMails = (to: string): number => smtp.mails.filter((mail) => mail.to === to).length
 
-/** Places an order, and returns its e-mail address once the bucket has it. */
+/** Places an order, and returns its email address once the bucket has it. */
 export async function orderAndBackUp(host: Host): Promise<string> {
   const email = await placeOrder(shop)
   confirmedAtMs.set(email, performance.now())

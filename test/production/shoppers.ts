@@ -18,7 +18,7 @@ const patienceMs = 20_000
 /** Keeps the orders of a run within the rate limit of one IP address. */
 const orderPauseMs = 100
 
-/** The e-mail address of each purchase that the shop has confirmed, and when it did. */
+/** The email address of each purchase that the shop has confirmed, and when it did. */
 export const confirmedAtMs = new Map<string, number>()
 const createEmail = (): string => `${randomUUID()}@example.org`
 
@@ -119,7 +119,7 @@ async function post(url: string, token: string | null, body: object | null, sign
   }
 }
 
-/** Places an order through the API of the shop at `base`, and returns its e-mail address. */
+/** Places an order through the API of the shop at `base`, and returns its email address. */
 export async function placeOrder(base: string, signal = AbortSignal.timeout(patienceMs)): Promise<string> {
   const email = createEmail()
   const { token } = await post(`${base}/api/guests`, null, null, signal)

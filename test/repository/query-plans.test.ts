@@ -83,7 +83,7 @@ async function runBuiltStatements(shop: ShopDatabase): Promise<void> {
   }
   shop.transaction(({ accounts }) => accounts.put({ ...account, isEmailVerified: true }))
   shop.orders.findGuestOrders(account.email, 1)
-  // A contact without an e-mail address. It has no order, so the lookup of an order's key is mocked.
+  // A contact without an email address. It has no order, so the lookup of an order's key is mocked.
   shop['connection'].run(`INSERT INTO order_contacts (log_index, contact) VALUES (1, '{"name":"a"}')`)
   vi.spyOn(shop['connection'], 'one').mockReturnValueOnce({ key: '#1' })
   runReport(shop, contactOrdersReport, { order: orderId(1), afterIndex: 0, limit: 1 })

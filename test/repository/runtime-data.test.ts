@@ -112,7 +112,7 @@ test('replicated modules use Unicode-dependent functions only in reviewed files,
     'a barcode is looked up before a change is proposed': ['util/barcodes.js'],
     'the names of staff are compared before a change is proposed': ['node/shop/staff/people.ts'],
     'the result is compared only with the ASCII names of HTML': ['util/html.ts'],
-    'the text of an alert goes into an e-mail, and never into the log': ['node/ops/alerts/text.ts'],
+    'the text of an alert goes into an email, and never into the log': ['node/ops/alerts/text.ts'],
     'the names of nodes and flags are ASCII': [
       'util/format-list.ts',
       'node/ops/monitoring/stats-history.ts',

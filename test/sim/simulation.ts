@@ -179,7 +179,7 @@ class Simulation {
     if (!(await cluster.finish(this.consumers.registerWebhook(), bootLimitMs)))
       return cluster.violation('progress: no webhook')
     if (!(await cluster.finish(this.mailboxes.switchOn(), bootLimitMs)))
-      return cluster.violation('progress: no e-mail')
+      return cluster.violation('progress: no email')
     if (!(await this.#runFaultPhase())) return
     this.nemesis.heal()
     this.bucket?.heal()

@@ -48,7 +48,7 @@ const cursorList = 'customers'
 
 const byEmail = `order_contacts INDEXED BY order_contacts_by_email`
 
-/** What identifies a customer: an e-mail address, or without one, the `contactKey` of the orders. */
+/** What identifies a customer: an email address, or without one, the `contactKey` of the orders. */
 type Identity =
   | { readonly email: string; readonly key?: never }
   | { readonly email: ''; readonly key: string }
@@ -89,7 +89,7 @@ function listNotes(reader: Reader, identity: Identity, account: AccountRecord | 
 type CustomerOrder = OrderRecord & { readonly contact: Contact; readonly owner: string }
 
 /**
- * Returns the ids of the users (accounts or guests) who are assumed to really own an e-mail address. Anybody
+ * Returns the ids of the users (accounts or guests) who are assumed to really own an email address. Anybody
  * can type any address at the checkout, so only these users' names and postal addresses are shown as the
  * customer's. The first rule that finds a user decides:
  *
@@ -252,7 +252,7 @@ function scanContacts(reader: Reader, { key }: Position, search: OrderSearch | n
 }
 
 /**
- * Finds the next matching accounts that `scanContacts` has not reported, because no order with their e-mail
+ * Finds the next matching accounts that `scanContacts` has not reported, because no order with their email
  * address matches the search.
  */
 function scanAccounts(reader: Reader, { id: after }: Position, search: OrderSearch | null): Slice {

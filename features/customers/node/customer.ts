@@ -1,5 +1,5 @@
 /**
- * The schemas of customers and notes. A customer is an e-mail address that has an order or an account, or the
+ * The schemas of customers and notes. A customer is an email address that has an order or an account, or the
  * contact of orders without one. Customers are computed from those records,
  * and only the staff's notes are stored separately.
  */
@@ -77,7 +77,7 @@ const customerSchema = z.object({
   contact: contactSchema.optional(),
   /** The language of the order that has `contact`, or else of the account. Omitted for the shop's own. */
   locale: requestLocaleSchema,
-  /** The orders of a customer without an e-mail address, newest first. Omitted in a list of customers. */
+  /** The orders of a customer without an email address, newest first. Omitted in a list of customers. */
   orderIds: z.array(orderIdSchema).optional(),
   /**
    * The postal addresses of the customer's orders, newest first, followed by those saved in the account. A

@@ -39,7 +39,7 @@ const freeEmailsQuery = query('free-emails', {
 })
 
 /**
- * Reads customers from the voters, stores the staff's notes, and verifies the e-mail addresses of accounts.
+ * Reads customers from the voters, stores the staff's notes, and verifies the email addresses of accounts.
  * Each method may throw `no-primary`.
  */
 export class CustomerService {
@@ -111,7 +111,7 @@ export class CustomerService {
   }
 
   /**
-   * Publishes the event `account.verification-requested`, which triggers the e-mail with the verification
+   * Publishes the event `account.verification-requested`, which triggers the email with the verification
    * link. The request counts toward the same limit as the account's password resets.
    */
   async requestVerification(user: UserId, client: string, locale?: string, id?: CommandId): Promise<void> {
@@ -120,7 +120,7 @@ export class CustomerService {
   }
 
   /**
-   * Marks an account's e-mail address as verified. `since` is the account's `sessionsSince` from the
+   * Marks an account's email address as verified. `since` is the account's `sessionsSince` from the
    * verification link. It waits for this node's rows, from which the next page reads a group's membership.
    * @throws `forbidden` if the account's sessions were revoked after the link was issued
    */

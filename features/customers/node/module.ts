@@ -5,7 +5,7 @@ import { CustomerService } from './customers.ts'
 import { importCustomers } from './import.ts'
 import { addNote, deleteNote, NoteTable } from './notes.ts'
 
-/** Customers by e-mail address, and the notes of staff on them and on orders. */
+/** Customers by email address, and the notes of staff on them and on orders. */
 export const customersModule = defineModule({
   name: 'customers',
   needs: [ordersModule],

@@ -16,7 +16,7 @@ export type NoteRows = OrderRows & { readonly notes: NoteTable }
 
 /**
  * The table `staff_notes`. Triggers delete a note when its order's contact or its account is deleted. When an
- * order's e-mail address is changed, its notes about the customer move to another order that still has the
+ * order's email address is changed, its notes about the customer move to another order that still has the
  * old address.
  */
 export class NoteTable extends Table {

@@ -128,7 +128,7 @@ async function movementsHtml({ shop, context }: AdminVisit, { id, currency }: Gi
 }
 
 /**
- * Renders a card's facts. If the shop sends no e-mails, they include the code of unused store credit, so that
+ * Renders a card's facts. If the shop sends no emails, they include the code of unused store credit, so that
  * staff who may refund can hand it over.
  */
 async function factsHtml({ shop, staff }: AdminVisit, card: GiftCard): Promise<Html> {

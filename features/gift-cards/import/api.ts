@@ -47,7 +47,7 @@ export const importRoute = administrator('gift-cards:write').post('/api/admin/gi
   }),
   response: responseObject('GiftCardImport', {
     created: z.int(),
-    mailed: z.int().describe('The created cards that get a new code by e-mail'),
+    mailed: z.int().describe('The created cards that get a new code by email'),
     unchanged: z.int().describe('The cards that the shop had before. They keep their balance'),
     different: z.int().describe('The unchanged cards that have another balance in the file'),
     skipped: z.int().describe('The cards that are spent, disabled or expired'),

@@ -12,7 +12,7 @@ import { refuseLine, type FileCard } from './file.ts'
 
 /**
  * What an import does with a row:
- * - `created`: a new card with the file's code. `mailed`: a new card, whose new code is sent by e-mail.
+ * - `created`: a new card with the file's code. `mailed`: a new card, whose new code is sent by email.
  * - `unchanged`: the shop has the card. `different`: it has the card with another balance, which stays.
  * - `skipped`: the card is spent, disabled or expired.
  * - `erased`: the card needs a new code, but its holder's address was erased.

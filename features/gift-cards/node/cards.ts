@@ -88,7 +88,7 @@ export function issue(
 
 /** Takes an amount off a card. Whoever pays has got the code, so the card's seed is deleted. */
 export function spend({ giftCards }: GiftCardRows, card: StoredCard, movement: Omit<NewMovement, 'reason'>) {
-  // A card that waits for its day keeps the seed, because the e-mail of that day needs the code.
+  // A card that waits for its day keeps the seed, because the email of that day needs the code.
   const secret = card.sendAt === undefined ? undefined : card.secret
   giftCards.move({ ...card, secret }, { ...movement, reason: 'spent' })
 }

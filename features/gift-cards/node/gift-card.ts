@@ -40,7 +40,7 @@ export const giftCardSchema = z.object({
   /** The order that bought the card, or whose refund became the card. */
   order: orderIdSchema.optional(),
   locale: requestLocaleSchema,
-  /** Who gets the code by e-mail, and the buyer's words and name. An erasure deletes it. */
+  /** Who gets the code by email, and the buyer's words and name. An erasure deletes it. */
   recipient: z.object({ email: text(), message: text().optional(), from: text().optional() }).optional(),
   /** Set while the card waits for the day of its delivery. */
   sendAt: text().optional(),

@@ -28,7 +28,7 @@ export function isHeld(rows: GiftCardRows, order: OrderRecord): boolean {
 
 /**
  * Starts or ends the hold `disputed` on the orders that the cards of a purchase have paid. Only a new doubt starts
- * it, so that it stays ended once staff have ended it. The events of a hold send no e-mail, so one command may
+ * it, so that it stays ended once staff have ended it. The events of a hold send no email, so one command may
  * hold the orders of several customers.
  */
 export function holdPaidOrders(

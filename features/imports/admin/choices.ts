@@ -16,7 +16,7 @@ import type { Html } from '#http/core/ui/layouts/layout.ts'
 type Columns = NonNullable<ImportJob['columns']>
 
 /**
- * Renders the fields that ask whether and how the people in a subscriber file consented to e-mails. No answer
+ * Renders the fields that ask whether and how the people in a subscriber file consented to emails. No answer
  * is preselected.
  */
 export function consentFields({ consent, wording = '' }: Pick<ColumnChoice, 'consent' | 'wording'>): Html {

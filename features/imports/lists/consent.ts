@@ -1,6 +1,6 @@
 /**
  * Reads the columns of a subscriber file that say who has consented to the mailing list and who has
- * unsubscribed. Only known words are accepted, because a wrong guess would either e-mail people who have
+ * unsubscribed. Only known words are accepted, because a wrong guess would either email people who have
  * unsubscribed, or unsubscribe others irreversibly.
  */
 
@@ -14,7 +14,7 @@ import { normalizeTitle, Row, type Header } from '#http/core/csv/table.ts'
  * unsubscribed, and `none` means that the cell has no information.
  */
 const statuses = ['left', 'unknown', 'unconfirmed', 'agreed', 'none'] as const
-/** The consent status of an e-mail address, according to one cell or a whole line. */
+/** The consent status of an email address, according to one cell or a whole line. */
 export type Status = (typeof statuses)[number]
 
 const klaviyoTitle = 'Email Marketing Consent'

@@ -42,7 +42,7 @@ function isAddress(cell: string): boolean {
 }
 
 /**
- * Returns whether the first line contains an e-mail address. If so, that line is a data row with personal
+ * Returns whether the first line contains an email address. If so, that line is a data row with personal
  * data, and not a header.
  */
 export function beginsWithAddress({ titles }: Header): boolean {

@@ -16,7 +16,7 @@ import { linkedMax, statementSchema, withdrawalIdSchema, type Withdrawal } from 
 import type { WithdrawalRows } from './withdrawals-table.ts'
 
 /**
- * The maximum number of receipts (confirmation e-mails) of each kind that one e-mail address gets in 24
+ * The maximum number of receipts (confirmation emails) of each kind that one email address gets in 24
  * hours.
  */
 const dailyReceiptsMax = { full: 5, short: 2 } as const
@@ -49,7 +49,7 @@ function linkOrder(rows: WithdrawalRows, id: OrderId | null, receivedAtMs: numbe
 }
 
 /**
- * Returns `kind` if another receipt of that kind may be e-mailed, or `none` if a limit is reached. Full and
+ * Returns `kind` if another receipt of that kind may be emailed, or `none` if a limit is reached. Full and
  * short receipts are counted separately, so a flood of anonymous statements can't suppress a real customer's
  * receipt.
  */
@@ -89,7 +89,7 @@ function holdWithdrawn(rows: WithdrawalRows, id: OrderId | undefined, index: Log
 export const receiveWithdrawal = command('withdrawal.receive', {
   level: 1,
   /**
-   * The proposing node computes `emailKey` and finds the matching `order`. Comparing e-mail addresses depends
+   * The proposing node computes `emailKey` and finds the matching `order`. Comparing email addresses depends
    * on the runtime's Unicode version, so the state machine must not do it.
    */
   body: z.object({

@@ -8,7 +8,7 @@ import type { OrderId } from '#util/ids.ts'
 import { withdrawalsPerPageMax } from './withdrawal.ts'
 import type { WithdrawalRows } from './withdrawals-table.ts'
 
-/** Returns a page of the ids of the withdrawals that were submitted with a given e-mail address. */
+/** Returns a page of the ids of the withdrawals that were submitted with a given email address. */
 export const withdrawalsOfPerson = query('withdrawals-of-person', {
   level: 1,
   request: z.object({ emailKey: text(), afterId: text().max(40) }),
@@ -32,7 +32,7 @@ export const eraseWithdrawals = command('withdrawals.erase', {
 
 /** The module's hook for erasures. */
 export const personalData: PersonalData<Pick<WithdrawalRows, 'withdrawals'>, OrderId> = {
-  // Deleting an account does not erase every statement with the account's e-mail address. It erases only the
+  // Deleting an account does not erase every statement with the account's email address. It erases only the
   // statements linked to the account's orders, and those that the account submitted (`eraseUser`).
   isErasedWithAccount: false,
   findIds: (log, emailKey, afterId) => log.query(withdrawalsOfPerson, { emailKey, afterId }),

@@ -71,7 +71,7 @@ export const withdrawalSchema = z.object({
   /** Absent if it was erased. */
   statement: statementSchema.optional(),
   /**
-   * The order with the statement's number and e-mail address, or the one that staff assigned. For staff only.
+   * The order with the statement's number and email address, or the one that staff assigned. For staff only.
    */
   order: z.object({ id: orderIdSchema, number: text() }).nullable(),
   /**
@@ -80,11 +80,11 @@ export const withdrawalSchema = z.object({
    */
   isLate: z.boolean(),
   /**
-   * Which receipt is e-mailed. The distinction keeps the form from being used to send spam.
+   * Which receipt is emailed. The distinction keeps the form from being used to send spam.
    * - `full` repeats the statement, and goes only to the address of a paid or shipped order.
    * - `short` goes to any other address. It must contain no text that the sender typed, except for an order
    *   number (`parseOrderNumber`).
-   * - `none` means that a limit was reached. Neither the consumer nor the merchant gets an e-mail.
+   * - `none` means that a limit was reached. Neither the consumer nor the merchant gets an email.
    */
   receipt: z.enum(['full', 'short', 'none']),
   /** When staff marked it as resolved, or null while it is open. */

@@ -178,7 +178,7 @@ export class WithdrawalTable extends PublishingTable<typeof withdrawalEventTypes
   }
 
   /**
-   * Returns a sorted page of the ids of the withdrawals with this e-mail address. The ids are typed as
+   * Returns a sorted page of the ids of the withdrawals with this email address. The ids are typed as
    * `OrderId`, because an erasure adds them to the list of erased orders.
    */
   listIdsByEmail(emailKey: string, afterId: string, limit: number): OrderId[] {

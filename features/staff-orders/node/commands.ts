@@ -129,7 +129,7 @@ function reserve(tables: OrderRows, order: OrderRecord, plan: DraftPlan, index: 
     order.id,
     discounts.get(code.code)!.isOncePerCustomer ? toCustomer(tables, order) : null,
   )
-  // Confirm the use at once, so that it counts against the customer's e-mail address. A shopper's own order
+  // Confirm the use at once, so that it counts against the customer's email address. A shopper's own order
   // is confirmed only when it is paid or shipped, because shoppers can enter any address. Here, staff have
   // entered the address.
   discounts.confirm(order.id)
@@ -258,7 +258,7 @@ export const createOrder = command('order.create', {
       const settled = subject.base === null ? placed : payByReturn(tables, placed, subject, plan, position)
       const order = restartDeadline(tables, settled, position.atMs)
       // Insert `order`, which already includes any payment from the returned items. Otherwise the
-      // confirmation e-mail would ask for money that the return has covered.
+      // confirmation email would ask for money that the return has covered.
       insert(tables, order, position.index, [])
       assignDebtor(tables, order)
       reserve(tables, { ...order, quote: undefined }, plan, position.index)
@@ -367,7 +367,7 @@ export const editOrder = command('order.edit', {
   audit: (rows, { draft: { edit } }) => (edit === undefined ? () => [] : watchOrder(rows, edit.order)),
 })
 
-/** Publishes the event `order.payment-requested`, which e-mails the customer how to pay. */
+/** Publishes the event `order.payment-requested`, which emails the customer how to pay. */
 export const requestPayment = command('order.request-payment', {
   level: 1,
   isRepeatableForDay: true,
@@ -385,7 +385,7 @@ export const requestPayment = command('order.request-payment', {
 
 /**
  * Changes the payment method of an unpaid order, and does nothing if the order already has that method. The
- * order gets a new payment deadline, and the customer gets an e-mail. If the order's invoice shows an amount
+ * order gets a new payment deadline, and the customer gets an email. If the order's invoice shows an amount
  * due, the invoice is reissued.
  */
 export const setPaymentMethod = command('order.set-payment-method', {

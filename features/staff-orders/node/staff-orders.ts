@@ -126,7 +126,7 @@ export class StaffOrderService {
   }
 
   /**
-   * E-mails the customer how to pay the amount due. Calls with the same `command` id send only one e-mail.
+   * Emails the customer how to pay the amount due. Calls with the same `command` id send only one email.
    * @throws `conflict`, `not-found`, `no-primary`
    */
   async requestPayment(order: OrderId, command?: CommandId): Promise<void> {

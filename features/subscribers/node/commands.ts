@@ -21,11 +21,11 @@ import {
 } from './subscriber.ts'
 import type { SubscriberRows, SubscriberTable } from './subscribers-table.ts'
 
-/** A repeated request to subscribe within this time sends no second e-mail. */
+/** A repeated request to subscribe within this time sends no second email. */
 const repeatAfterMs = hourMs
 
 /**
- * An e-mail address in a command. The proposing node computes the normalized `emailKey`, because that depends
+ * An email address in a command. The proposing node computes the normalized `emailKey`, because that depends
  * on the Unicode version and so can't be done in a command. `id` and `unsubscribeSecret` are used only if the
  * address is new.
  */
@@ -61,7 +61,7 @@ export const requestSubscription = command('subscriber.request', {
     const isRepeated = earlier !== null && atMs < earlier.atMs + repeatAfterMs
     if (before?.status === 'subscribed' || isRepeated) return succeeded(null)
     const consent = { source: body.source, wording: body.wording, requestedAt: formatInstant(atMs) }
-    // Reuse the secret of an earlier request that has not expired, so that the link in the earlier e-mail
+    // Reuse the secret of an earlier request that has not expired, so that the link in the earlier email
     // keeps working.
     const confirmSecret = isOpen(earlier, atMs) ? before!.confirmSecret : body.confirmSecret
     const asked = { confirmSecret, request: { ...consent, client: body.client, locale: body.locale, atMs } }
@@ -74,7 +74,7 @@ export const requestSubscription = command('subscriber.request', {
         event,
       )
     // If there are too many requests, drop the oldest instead of rejecting the new one. Otherwise a few
-    // clients could fill the table and block sign-ups for days. Traces of the dropped e-mail address stay in
+    // clients could fill the table and block sign-ups for days. Traces of the dropped email address stay in
     // the log and database files until `expireRequests` next starts a purge.
     if (subscribers.countRequests() > requestsMax) dropRequest(subscribers, subscribers.getOldestRequest()!)
     return succeeded(null)
@@ -177,7 +177,7 @@ export const importSubscribers = command('subscribers.import', {
           status,
           unsubscribedAt: isSubscribed ? null : (unsubscribedAt ?? at),
         } as const
-        // Keep the link that earlier e-mails have, unless it belongs to another address in this shop.
+        // Keep the link that earlier emails have, unless it belongs to another address in this shop.
         const keptLink = link && subscribers.get(link.id) === null && link
         if (before === null)
           subscribers.insert({ ...address, ...keptLink, ...fields }, emailKey, `subscriber.${status}`)

@@ -12,7 +12,7 @@ import { subscriberSchema, subscriberEventTypes } from './subscriber.ts'
 import { SubscriberTable } from './subscribers-table.ts'
 import { SubscriberService } from './subscribers.ts'
 
-/** The mailing list: who has agreed to marketing e-mails, and who has unsubscribed. */
+/** The mailing list: who has agreed to marketing emails, and who has unsubscribed. */
 export const subscribersModule = defineModule({
   name: 'subscribers',
   needs: [accountsModule],

@@ -3,7 +3,7 @@ import { dayMs } from '#util/durations.ts'
 import { requestLocaleSchema, orderIdSchema, text } from '#util/id-schemas.ts'
 
 /**
- * How long the link that confirms a subscription is valid. If a rate limit delays the confirmation e-mail,
+ * How long the link that confirms a subscription is valid. If a rate limit delays the confirmation email,
  * the mail queue retains it for the same time.
  */
 export const requestLifetimeMs = 3 * dayMs
@@ -18,7 +18,7 @@ export const wordingLengthMax = 1_000
 
 /**
  * The statuses of a subscriber. `pending` means that the address has never been confirmed. Only `subscribed`
- * addresses may be sent marketing e-mails.
+ * addresses may be sent marketing emails.
  */
 export const subscriberStatuses = ['subscribed', 'unsubscribed', 'pending'] as const
 /**
@@ -50,7 +50,7 @@ export const subscriberSchema = consentSchema.extend({
   unsubscribedAt: text().nullable(),
   /** The language of the confirmed request, unless that is the shop's own. */
   locale: requestLocaleSchema,
-  /** The secret in the unsubscribe link. It never changes, so the links in old e-mails keep working. */
+  /** The secret in the unsubscribe link. It never changes, so the links in old emails keep working. */
   unsubscribeSecret: secretSchema,
   /**
    * The secret in the latest confirmation link. It is retained after the confirmation, so that clicking the
@@ -59,13 +59,13 @@ export const subscriberSchema = consentSchema.extend({
   confirmSecret: secretSchema.nullable(),
   /**
    * The pending request to subscribe, or null. `client` is a keyed hash of the requester's IP address, used
-   * to rate-limit confirmation e-mails. `locale` is the language of the form, and so of that e-mail.
+   * to rate-limit confirmation emails. `locale` is the language of the form, and so of that email.
    */
   request: consentSchema
     .extend({ client: text().max(100), atMs: z.number(), locale: requestLocaleSchema })
     .nullable(),
 })
-/** An e-mail address that is subscribed to the mailing list, has unsubscribed, or has asked to subscribe. */
+/** An email address that is subscribed to the mailing list, has unsubscribed, or has asked to subscribe. */
 export type Subscriber = z.infer<typeof subscriberSchema>
 
 /** The query for a page of subscribers, newest first. */

@@ -35,7 +35,7 @@ import type { SubscriberRows } from './subscribers-table.ts'
 
 /**
  * How long this node retries a request to subscribe that failed. A failed attempt may in fact have committed.
- * Retrying it sends no second e-mail, because repeated requests are ignored for an hour (`repeatAfterMs`),
+ * Retrying it sends no second email, because repeated requests are ignored for an hour (`repeatAfterMs`),
  * which is longer than this.
  */
 const retryTimeMs = 30 * minuteMs
@@ -85,7 +85,7 @@ export class SubscriberService {
   }
 
   /**
-   * Returns the subscriber with this e-mail address, or null. Addresses are compared in normalized form, so
+   * Returns the subscriber with this email address, or null. Addresses are compared in normalized form, so
    * case doesn't matter.
    */
   async find(email: string): Promise<Subscriber | null> {
@@ -111,7 +111,7 @@ export class SubscriberService {
   }
 
   /**
-   * Records a request to subscribe, which sends the confirmation e-mail. Nothing is sent if the address is
+   * Records a request to subscribe, which sends the confirmation email. Nothing is sent if the address is
    * already subscribed or made a request within the last hour. The result doesn't reveal which case applied.
    */
   async request(email: string, consent: Consent): Promise<void> {

@@ -31,7 +31,7 @@ export class PasswordLinks {
 
   /**
    * Returns the reset link for a password reset event, or null for other events and after expiry. It is
-   * signed on each call, so the token is never stored. `toPath` adds the prefix of the e-mail's language.
+   * signed on each call, so the token is never stored. `toPath` adds the prefix of the email's language.
    */
   forEvent({ subject, at, sessionsSince }: ShopEvent, toPath = (path: string) => path): PasswordLink | null {
     const expiresAtMs = Date.parse(at) + passwordLinkLifetimeMs

@@ -5,7 +5,7 @@ import { normalizeTitle, unreadable, type Header, type Row } from './table.ts'
 /** The most lines above a header that are not empty. */
 export const linesAboveMax = 30
 
-/** Matches a cell that is data and no title: a number, a date, an e-mail address, a URL or a path. */
+/** Matches a cell that is data and no title: a number, a date, an email address, a URL or a path. */
 const dataCell = /^[\d.,:/ %+-]*\d[ %]*$|\S@\S|^\/|^https?:/
 
 /**

@@ -174,18 +174,18 @@ export function hasAccount(shopper: Shopper | null): shopper is Shopper {
 /** How long a page waits for the shopper's name before its header shows a generic account label instead. */
 const nameWaitMs = 150
 
-/** Returns an account's name and e-mail address, as pages show them. */
+/** Returns an account's name and email address, as pages show them. */
 export function toProfile({ name, email }: Profile): Profile {
   return omitUndefined({ name, email: email && formatEmail(email) })
 }
 
-/** Returns the label of an account in the page header: its name, its e-mail address, or a generic title. */
+/** Returns the label of an account in the page header: its name, its email address, or a generic title. */
 export function nameAccount({ i18n }: AppContext, { name, email }: Profile): string {
   return name ?? email ?? i18n.t('account.title')
 }
 
 /**
- * Reads the account's name and e-mail address from a voting member of the cluster. Returns an empty profile
+ * Reads the account's name and email address from a voting member of the cluster. Returns an empty profile
  * for a guest, and if the read fails or times out.
  */
 export async function loadProfile(

@@ -60,7 +60,7 @@ export function toSite(network: string): string {
 /**
  * Returns a pseudonymous id for a client's network: a keyed hash of the IPv4 address or the IPv6 /48. The
  * cluster uses it to limit actions that are free for the client, such as unpaid orders. A limit per session,
- * account or e-mail address would not work, because an attacker can create any number of those.
+ * account or email address would not work, because an attacker can create any number of those.
  */
 export function computeClientId(signer: TokenSigner, network: string): string {
   // `sign` returns one signature per cluster key. Take the smallest, so that the id is the same on nodes that

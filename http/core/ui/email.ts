@@ -1,4 +1,4 @@
-/** E-mail addresses on pages. */
+/** Email addresses on pages. */
 
 export { toUnicodeEmail as formatEmail } from '#util/email.ts'
 

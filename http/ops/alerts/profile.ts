@@ -2,7 +2,7 @@ import type { AppContext } from '#http/core/context.ts'
 import type { ShopProfile } from '#node/ops/alerts/port.ts'
 
 /**
- * Returns the shop's name, admin URL and owners' addresses, for alert e-mails. An owner who has not yet
+ * Returns the shop's name, admin URL and owners' addresses, for alert emails. An owner who has not yet
  * accepted the invitation is left out.
  */
 export function readShopProfile({ branding, people, adminUrl }: AppContext): ShopProfile {

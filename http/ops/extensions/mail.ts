@@ -1,4 +1,4 @@
-/** Implements `shop.mail`: determines which sending limit applies to an extension's e-mail, and queues it. */
+/** Implements `shop.mail`: determines which sending limit applies to an extension's email, and queues it. */
 
 import { z } from 'zod'
 import type { AppContext } from '#http/core/context.ts'
@@ -49,8 +49,8 @@ function isBuyer(to: string, order: OrderRecord | null): boolean {
 }
 
 /**
- * Queues an e-mail of the extension `name`. Returns false if it can't be sent. If a visitor's request to a
- * public route causes the e-mail, `client` is that visitor's id, for the sending limit.
+ * Queues an email of the extension `name`. Returns false if it can't be sent. If a visitor's request to a
+ * public route causes the email, `client` is that visitor's id, for the sending limit.
  */
 export async function queueMail(shop: AppContext, name: string, given: unknown, client?: string) {
   const { key, order: id, ...mail } = check(mailSchema, given, 'mail')

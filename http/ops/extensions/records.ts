@@ -44,7 +44,7 @@ const definitionSchema = z
   }, 'personal records have an id of the type handle, and no urlPrefix, image or richText')
 
 /**
- * Marks a kind of record as personal data that belongs to the e-mail address in `personField`. To keep that
+ * Marks a kind of record as personal data that belongs to the email address in `personField`. To keep that
  * data out of the audit log, changes by the extension are not logged, and changes by staff are logged without
  * ids or values.
  */

@@ -48,8 +48,8 @@ import { createTokens } from './tokens.ts'
  */
 const chargedLength = 1_024
 /**
- * An e-mail counts as this many writes against the rate limit. That keeps one IP address from queueing
- * e-mails faster than they expire from the mail queue.
+ * An email counts as this many writes against the rate limit. That keeps one IP address from queueing
+ * emails faster than they expire from the mail queue.
  */
 const chargedPerMail = 40
 /** Validates an id or handle from an extension, which may pass on unchecked request input of any type. */
@@ -338,7 +338,7 @@ export function createWritableShop(
     async order(id) {
       const order = await runOutsideScope(() => findOrder(shop, id))
       if (order === null) return null
-      // Withhold the e-mail address once the customer has requested the erasure of their data, even if the
+      // Withhold the email address once the customer has requested the erasure of their data, even if the
       // order is still open. The extension might store the address in a new record, which that erasure would
       // miss.
       const email = order.erasure === undefined ? (order.contact?.email ?? null) : null

@@ -1,5 +1,5 @@
 /**
- * Remembers that a browser has logged in to an account whose e-mail address is not verified. A password reset
+ * Remembers that a browser has logged in to an account whose email address is not verified. A password reset
  * in that browser keeps the account, because its user has entered the account's data. The cookie outlasts a
  * logout, and grants nothing without the link of a reset.
  */

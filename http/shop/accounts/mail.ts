@@ -15,7 +15,7 @@ import {
 } from '#http/core/ui/mail/content.ts'
 import type { ShopEvent } from '#node/api.ts'
 
-/** Returns the e-mail with a password reset link. It is obsolete once the link has expired or was used. */
+/** Returns the email with a password reset link. It is obsolete once the link has expired or was used. */
 function describeReset({ i18n, branding, passwordLinks }: AppContext, event: ShopEvent): MailDraft {
   const link = passwordLinks.forEvent(event, i18n.toPath)
   const head = { customer: event.account?.email, ...opening(i18n, 'reset', { shop: branding.brand.name }) }
@@ -47,10 +47,10 @@ function describeEmailChange(
   }
 }
 
-/** Returns the language of the page on which an e-mail about an account was requested. */
+/** Returns the language of the page on which an email about an account was requested. */
 export const findAccountLocale = (_shop: AppContext, { accountLocale }: ShopEvent) => accountLocale
 
-/** The e-mails about an account. */
+/** The emails about an account. */
 export const accountMails: readonly MailRule[] = [
   { on: 'account.password-forgotten', to: 'customer', draft: describeReset, findLocale: findAccountLocale },
   { on: 'account.email-changed', to: 'customer', draft: describeEmailChange, findLocale: findAccountLocale },

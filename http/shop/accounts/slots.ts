@@ -19,7 +19,7 @@ export const addressDefaults = defineSlot<{
 }>()
 
 /**
- * A slot through which other features learn that an account has a new e-mail address, by a registration or a
+ * A slot through which other features learn that an account has a new email address, by a registration or a
  * change. `since` is the account's `sessionsSince`, which is the same again for a repeated request.
  */
 export const newAddresses = defineSlot<{

@@ -27,7 +27,7 @@ export type DeclaredField = {
   readonly isRequired: boolean
   /** Whether the shopper can type arbitrary text into the field, as opposed to choosing a value. */
   readonly isFreeText: boolean
-  /** Set if `check` decides by itself which links a value may have, so that e-mails need not leave any out. */
+  /** Set if `check` decides by itself which links a value may have, so that emails need not leave any out. */
   readonly checksLinks?: boolean
   readonly label: (i18n: I18n) => string
   /** Formats a stored value for display. */
@@ -59,7 +59,7 @@ export type FieldContext = Pick<SharedContext, 'fills' | 'i18n'>
 export type FieldProblem = { readonly key: string; readonly text: string; readonly message: string }
 
 /**
- * Matches what a mail client turns into a link: a URL, a domain, an e-mail address or a phone number. Any
+ * Matches what a mail client turns into a link: a URL, a domain, an email address or a phone number. Any
  * punctuation may separate the digits of a phone number, and so may modifier letters, which include a dash.
  */
 const linkPattern = /:\/|@|[\p{L}\d][.。]\p{L}{2}|\d+(\.\d+){3}|(\p{Nd}[^\p{Lu}\p{Ll}\p{Lo}\p{Nd}]*){9}/u

@@ -1,4 +1,4 @@
-/** The seller, the legal links and the legal texts in e-mails. */
+/** The seller, the legal links and the legal texts in emails. */
 
 import type { Contact } from '#crdt/order-details.ts'
 import type { AppContext } from '#http/core/context.ts'
@@ -63,7 +63,7 @@ function toLinesOnce(markup: string, shopUrl: string): string {
 }
 
 /**
- * Returns the full withdrawal policy and terms for an order confirmation e-mail, if the consumer law of
+ * Returns the full withdrawal policy and terms for an order confirmation email, if the consumer law of
  * the EU concerns the buyer. A contract's confirmation must be on a durable medium (Directive 2011/83/EU, article 8(7)), and a link
  * does not qualify.
  */
@@ -82,8 +82,8 @@ export function listLegalTexts(shop: AppContext, buyer?: Contact): Block[] {
 }
 
 /**
- * Returns the frame around an e-mail's content: the shop's name, the seller's address and a link to the shop.
- * E-mails to customers also get links to the legal pages. `buyer` is the contact of the order that the e-mail
+ * Returns the frame around an email's content: the shop's name, the seller's address and a link to the shop.
+ * Emails to customers also get links to the legal pages. `buyer` is the contact of the order that the email
  * is about.
  */
 export function createFrame(shop: AppContext, isForCustomer: boolean, buyer?: Contact): Frame {

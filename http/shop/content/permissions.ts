@@ -1,6 +1,6 @@
 /**
  * Restricts who may change the branding. The role `catalog` may change only the parts whose text never
- * appears on an order, an e-mail or an invoice. Only owners may change the texts about payment.
+ * appears on an order, an email or an invoice. Only owners may change the texts about payment.
  */
 
 import { isDeepStrictEqual } from 'node:util'
@@ -82,7 +82,7 @@ export function allowPaymentTexts(staff: Staff, keys: readonly string[]): void {
 
 /**
  * Like `allowPaymentTexts`, for a change that shoppers see immediately. It also requires a recent login, and
- * all owners are notified by e-mail.
+ * all owners are notified by email.
  */
 export function allowLivePaymentTexts(visit: AdminVisit, keys: readonly string[]): void {
   allowPaymentTexts(visit.staff, keys)

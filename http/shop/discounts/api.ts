@@ -87,7 +87,7 @@ const discountBody = z.strictObject({
   startsAt: instantField,
   endsAt: instantField.describe('The first instant at which the code is no longer valid'),
   usesMax: z.int().min(1).nullable().default(null),
-  oncePerCustomer: z.boolean().default(false).describe('By account, guest session and e-mail address'),
+  oncePerCustomer: z.boolean().default(false).describe('By account, guest session and email address'),
   collections: z
     .array(z.string())
     .min(1)

@@ -1,5 +1,5 @@
 /**
- * The files that stand for an invoice or credit note in an e-mail, an archive or a download. That is the PDF,
+ * The files that stand for an invoice or credit note in an email, an archive or a download. That is the PDF,
  * unless its font lacks a letter of the document, as in a Japanese name. It is then the printable page, which a
  * browser shows with its own fonts.
  */

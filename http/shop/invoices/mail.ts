@@ -35,7 +35,7 @@ const describeDocument: MailRule['draft'] = async (shop, { invoice }) => {
   }
 }
 
-/** The e-mail with an invoice or credit note. */
+/** The email with an invoice or credit note. */
 export const invoiceMails: readonly MailRule[] = [
   {
     on: 'invoice.issued',

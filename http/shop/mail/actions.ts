@@ -37,7 +37,7 @@ export function mayReadMail(staff: Staff, { type }: Pick<ShopEvent, 'type'>): bo
 }
 
 /**
- * Renders the e-mail that the request path names.
+ * Renders the email that the request path names.
  * @throws `not-found`, `forbidden` or `no-primary`
  */
 export async function requireMail(shop: AppContext, context: Context, staff: Staff): Promise<Preview> {
@@ -51,7 +51,7 @@ export async function requireMail(shop: AppContext, context: Context, staff: Sta
   return { ...preview, mail: { ...preview.mail, text: redactOrderLinks(text), html: redactOrderLinks(html) } }
 }
 
-/** Returns an e-mail's HTML with its inline attachments as data URLs, so that a browser can show it. */
+/** Returns an email's HTML with its inline attachments as data URLs, so that a browser can show it. */
 export function inlineAttachments({ html, attachments }: Mail): string {
   return attachments.reduce((text, { cid, contentType, content }) => {
     const url = `data:${contentType};base64,${content.toBase64()}`

@@ -76,7 +76,7 @@ function serializeSummary({ event, audience, mail }: Preview): z.input<typeof su
   return { event: String(number), audience, type, at, to: mail.to, subject: mail.subject }
 }
 
-/** The endpoints that configure e-mail, and show and resend e-mails. */
+/** The endpoints that configure email, and show and resend emails. */
 export const mailRoutes = [
   administrator('customers:read').get('/api/admin/mail', {
     summary: 'Get the state of email delivery, with recent attempts',

@@ -95,7 +95,7 @@ async function attachLogo({ logger }: AppContext, brand: ResolvedBrand): Promise
     return { cid, width: Math.round(width / 2), height: Math.round(height / 2), attachment }
   } catch (error) {
     rethrowUnexpected(error)
-    logger.warn({ reason: error.message }, 'failed to read the logo; e-mails show the shop’s name')
+    logger.warn({ reason: error.message }, 'failed to read the logo; emails show the shop’s name')
     return null
   }
 }

@@ -11,7 +11,7 @@ import { mailProblems } from './admin/problems.ts'
 import { mailRoutes } from './api.ts'
 import { queuedMails } from './queued.ts'
 
-/** The settings, previews and delivery state of e-mails. */
+/** The settings, previews and delivery state of emails. */
 export const mailFeature = defineFeature({
   needs: [contentFeature, dashboardFeature, eventsFeature, imagesFeature, ordersFeature],
   routes: [mailRoutes, mailPages],

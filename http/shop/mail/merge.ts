@@ -1,6 +1,6 @@
 /**
- * Merges the customer's e-mails about one action, such as an edit, into one e-mail with all its documents.
- * See "One e-mail for each action" in README.md.
+ * Merges the customer's emails about one action, such as an edit, into one email with all its documents.
+ * See "One email for each action" in README.md.
  */
 
 import type { AppContext } from '#http/core/context.ts'
@@ -11,7 +11,7 @@ import { dayMs } from '#util/durations.ts'
 
 /**
  * The types of events, from the least to the most important. The most important event of an action sends the
- * e-mail, from that event's queue. A type that is not listed, such as `order.paid`, ranks lowest.
+ * email, from that event's queue. A type that is not listed, such as `order.paid`, ranks lowest.
  */
 const ranking = [
   'invoice.issued',
@@ -29,7 +29,7 @@ const ranking = [
 ]
 
 /**
- * Adapts a block to a later section of an e-mail. Only the first section keeps its button and its QR code, so
+ * Adapts a block to a later section of an email. Only the first section keeps its button and its QR code, so
  * that the customer can't scan the code for the wrong order.
  */
 function demote(block: Block): Block | [] {
@@ -54,23 +54,23 @@ function join(drafts: readonly MailDraft[]): MailDraft | null {
 
 /**
  * Leaves out the drafts whose PDF has failed in an earlier attempt. Otherwise the customer would never get the
- * rest of the e-mail, and the order's later e-mails would wait behind it. No later e-mail has the omitted PDF,
+ * rest of the email, and the order's later emails would wait behind it. No later email has the omitted PDF,
  * so it is reported under a name of its own, which a successful download of that PDF does not clear.
  */
 function omitFailedDocuments({ node }: AppContext, event: ShopEvent, drafts: MailDraft[]): MailDraft[] {
   const hasFailed = ({ documents = [] }: MailDraft): boolean =>
     documents.some(({ filename }) => node.failedItems.isFailing(filename, dayMs))
-  // The event of a document delays no other e-mail. So if nothing else is left to send, retry the e-mail as it is.
+  // The event of a document delays no other email. So if nothing else is left to send, retry the email as it is.
   if (event.type === 'invoice.issued' && drafts.every(hasFailed)) return drafts
   for (const { filename } of drafts.filter(hasFailed).flatMap(({ documents = [] }) => documents))
-    node.failedItems.report(`e-mail attachment: ${filename}`, 'the PDF has failed, so it is not e-mailed')
+    node.failedItems.report(`email attachment: ${filename}`, 'the PDF has failed, so it is not emailed')
   return drafts.filter((draft) => !hasFailed(draft))
 }
 
 /**
- * Drafts an audience's e-mail about an event. Returns null if the event has no e-mail, or if another event of
- * the same action sends the e-mail.
- * @throws SoukError `no-primary` if the action's events can't be read. The e-mail is then retried.
+ * Drafts an audience's email about an event. Returns null if the event has no email, or if another event of
+ * the same action sends the email.
+ * @throws SoukError `no-primary` if the action's events can't be read. The email is then retried.
  */
 export async function draftMail(
   shop: AppContext,
@@ -83,8 +83,8 @@ export async function draftMail(
     rules.find(({ on, to }) => on === type && to === audience)
   const draft = (one: ShopEvent) => findRule(one)?.draft(shop, one, purpose)
   if (audience === 'merchant' || event.batch === undefined) return await draft(event)
-  // Choose the event that sends the e-mail by its type alone, which never changes. A choice that depended on
-  // the drafts could differ between two attempts, and each event could then leave the e-mail to the other.
+  // Choose the event that sends the email by its type alone, which never changes. A choice that depended on
+  // the drafts could differ between two attempts, and each event could then leave the email to the other.
   const ranked = event.batch
     .filter(findRule)
     .toReversed()
@@ -99,7 +99,7 @@ export async function draftMail(
     return await draft(events[0]!)
   })
   const addressed = drafts.flatMap((one) => (one?.customer ? one : []))
-  // Leave out the parts that are out of date, unless the whole e-mail is.
+  // Leave out the parts that are out of date, unless the whole email is.
   const current = addressed.filter(({ isObsolete }) => !isObsolete)
   return join(omitFailedDocuments(shop, event, current.length > 0 ? current : addressed))
 }

@@ -12,7 +12,7 @@ import { rethrowUnexpected } from '#util/errors.ts'
 import { imageWidths, parseImageUrl, type ImageUrlParts } from '#util/image.ts'
 import { LruMap } from '#util/lru.ts'
 
-/** The most photos in an e-mail. Each has about 3 kB. */
+/** The most photos in an email. Each has about 3 kB. */
 const photosMax = 20
 /**
  * A cache of converted photos by image name, so that a product's photo is converted once, and not for each
@@ -39,7 +39,7 @@ async function convert(
     return attachment
   } catch (error) {
     rethrowUnexpected(error)
-    logger.warn({ image: name, reason: error.message }, 'failed to read a photo; an e-mail goes without it')
+    logger.warn({ image: name, reason: error.message }, 'failed to read a photo; an email goes without it')
     return null
   }
 }

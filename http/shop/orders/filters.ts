@@ -75,7 +75,7 @@ export const orderFilterQuery = z.object({
     .describe(
       'Words that must each be part of the number, contact, note, metadata, ' +
         'a tracking number, a title or a SKU, ignoring case and accents. ' +
-        'An order’s whole e-mail address, number or tracking number is matched only as a whole. ' +
+        'An order’s whole email address, number or tracking number is matched only as a whole. ' +
         '`123` lists S-000123 first. A short or empty page may still have a `next`',
     ),
   from: dayOrTimeSchema.optional(),

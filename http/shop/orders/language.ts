@@ -29,7 +29,7 @@ export function withSoldTexts(
     t: i18n.t.bind(i18n),
     money: i18n.money.bind(i18n),
     percent: i18n.percent.bind(i18n),
-    // An e-mail to staff is in the shop's own language, and has the stored names.
+    // An email to staff is in the shop's own language, and has the stored names.
     translate: i18n.locale === order.locale ? translateAsSold(order, i18n.translate) : i18n.translate,
   }
 }

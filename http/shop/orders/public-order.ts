@@ -1,5 +1,5 @@
 /**
- * The view of an order for anybody who knows its number and e-mail address, or has its payment link. Such a
+ * The view of an order for anybody who knows its number and email address, or has its payment link. Such a
  * person may be the recipient of a gift, or a payment provider.
  *
  * The lists are allowlists: a field that is added to orders stays hidden until it is named here.

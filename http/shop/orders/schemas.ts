@@ -342,7 +342,7 @@ export const orderResponse = responseObject('Order', {
   locale: z
     .string()
     .optional()
-    .describe('The language of the order’s pages, e-mails and documents. Absent for the shop’s own'),
+    .describe('The language of the order’s pages, emails and documents. Absent for the shop’s own'),
   exchangeFor: orderReferenceField.describe('The order whose returned items this one replaces'),
   group: z.string().optional().describe('The id of the customer group that the order was priced for'),
   awaitedReturns: z

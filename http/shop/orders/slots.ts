@@ -114,7 +114,7 @@ export const shopperOrderViews = defineSlot<{
   readonly extend: (shop: AppContext, view: View, order: OrderRecord, arrival: Arrival) => View
 }>()
 
-/** The argument of a handler for an order that a visitor has found by its number and e-mail address. */
+/** The argument of a handler for an order that a visitor has found by its number and email address. */
 export type LookupVisit = Visit & {
   /** Has only the fields of `toPublicOrder`. */
   readonly found: OrderReadResult

@@ -67,7 +67,7 @@ export async function hashNewPassword(
 }
 
 /**
- * Returns the staff member with this e-mail address and password. Failed attempts are rate-limited, and
+ * Returns the staff member with this email address and password. Failed attempts are rate-limited, and
  * recorded in the audit log.
  * @throws `unauthorized` with `message`, or `too-many-requests`
  */

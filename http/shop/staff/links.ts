@@ -1,6 +1,6 @@
 /**
  * The invitation and reset links with which staff choose a password. They are signed and never stored, and
- * they appear in no event, e-mail preview or log.
+ * they appear in no event, email preview or log.
  */
 
 import { z } from 'zod'
@@ -17,7 +17,7 @@ import { hourMs } from '#util/durations.ts'
 /** The page that a link opens. */
 export const linkPath = '/admin/new-password'
 /**
- * The most reset e-mails that a node sends to one person in an hour. A link is also valid for an hour, so a
+ * The most reset emails that a node sends to one person in an hour. A link is also valid for an hour, so a
  * person who has reached the limit still has a working link.
  */
 export const resetMailsPerHourMax = 3
@@ -34,7 +34,7 @@ const claimsSchema = z.object({
 })
 const getResetCounter = defineService(() => new WindowCounter(hourMs))
 
-/** An invitation's link, and whether the SMTP server accepted an e-mail with it. */
+/** An invitation's link, and whether the SMTP server accepted an email with it. */
 export type InvitationLink = { readonly url: string; readonly expiresAt: string; readonly emailed: boolean }
 
 function createUrl(
@@ -67,7 +67,7 @@ export async function findLinkedPerson(
   return people.mustEnroll(person) ? null : person
 }
 
-/** Makes one attempt to e-mail a person, and returns whether the SMTP server accepted it. */
+/** Makes one attempt to email a person, and returns whether the SMTP server accepted it. */
 export async function send(
   shop: AppContext,
   { email }: Person,
@@ -95,7 +95,7 @@ function linkBlocks(url: string, note: string): Block[] {
   return [button(t('Choose a password'), url), { kind: 'paragraph', text: note }]
 }
 
-/** Returns the link of a person's new invitation, and e-mails it if `sendEmail` is set. */
+/** Returns the link of a person's new invitation, and emails it if `sendEmail` is set. */
 export async function deliverInvitation(
   { shop, context }: AppRequest,
   person: Person,
@@ -118,7 +118,7 @@ export async function deliverInvitation(
 }
 
 /**
- * E-mails a reset link if the address belongs to a person with a password. It writes nothing to the
+ * Emails a reset link if the address belongs to a person with a password. It writes nothing to the
  * replicated log.
  */
 export async function sendResetLink(shop: AppContext, email: string): Promise<void> {
@@ -126,7 +126,7 @@ export async function sendResetLink(shop: AppContext, email: string): Promise<vo
   const person = people.findByEmail(email)
   const counter = getResetCounter(shop)
   if (person === null || person.passwordHash === null) return
-  // Count reset e-mails per person and per `version` of that person's record. The version changes when a link
+  // Count reset emails per person and per `version` of that person's record. The version changes when a link
   // is used or invalidated, which resets the count. So links that were used or invalidated don't count toward
   // the limit.
   const key = `${person.id} ${person.version}`

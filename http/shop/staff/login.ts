@@ -172,7 +172,7 @@ function tokenView({ shop }: AppRequest, typed: FormValues, message: Content): V
 
 /**
  * Renders the login page, with `message` above the form. While no staff accounts exist, it asks for the admin
- * token instead of an e-mail address and password.
+ * token instead of an email address and password.
  */
 export function loginView(request: AppRequest, typed: FormValues, message: Content): View {
   const isForToken = typed['with'] === 'token' || request.shop.people.list().length === 0

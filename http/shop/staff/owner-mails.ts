@@ -1,4 +1,4 @@
-/** The e-mails that notify all owners of a sensitive change, such as a new API key. */
+/** The emails that notify all owners of a sensitive change, such as a new API key. */
 
 import { defineService, type AppRequest } from '#http/core/context.ts'
 import type { SensitiveChange } from '#http/core/routes/sensitive.ts'
@@ -15,14 +15,14 @@ import { send } from './links.ts'
  * a warning in the log.
  */
 const waitingMax = 1_000
-/** The most lines of an e-mail. The audit log has the rest. */
+/** The most lines of an email. The audit log has the rest. */
 const linesMax = 100
 const lineLengthMax = 2_500
 
 const getOutbox = defineService(() => ({ waiting: 0, last: Promise.resolve() }))
 
 /**
- * E-mails `lines` to all owners, in the background. It also e-mails the owners in `peopleBefore`, the staff
+ * Emails `lines` to all owners, in the background. It also emails the owners in `peopleBefore`, the staff
  * list before the change, so that an owner who was just removed is notified too. `by` names who made the
  * change. A failure is only logged.
  */
@@ -71,7 +71,7 @@ function describe({ action, subject, changes }: Audited): string[] {
 }
 
 /**
- * Notifies the owners of a sensitive change. The e-mail lists the change's audit log entries, or the
+ * Notifies the owners of a sensitive change. The email lists the change's audit log entries, or the
  * request's method and path if there are none.
  */
 export function reportChange(change: SensitiveChange): void {

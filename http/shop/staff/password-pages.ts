@@ -96,7 +96,7 @@ const passwordForm = actionForm({
 export const passwordPages = [
   entryPage.get(forgotPath, costs.system, forgotForm.show),
   entryPage.post(forgotPath, costs.system, forgotForm.submit),
-  // Opening a link only shows the form, and doesn't use the link up, because e-mail security scanners open
+  // Opening a link only shows the form, and doesn't use the link up, because email security scanners open
   // links automatically.
   entryPage.get(linkPath, { cost: costs.system, hasLinkToken: true }, async (request) => {
     const token = readLink(request)?.token ?? ''

@@ -109,7 +109,7 @@ function subpageView(title: string, body: Content): View {
 }
 
 /**
- * Shows a new invitation's link, and e-mails it if requested. No other page shows the link, so among staff
+ * Shows a new invitation's link, and emails it if requested. No other page shows the link, so among staff
  * only the inviter has seen it. That is why the invitation is canceled if the inviter loses access.
  */
 async function seeLink(visit: AdminVisit, person: Person, sendEmail: boolean): Promise<Response> {

@@ -126,7 +126,7 @@ export class LogClient {
   /**
    * Returns whether this node is the primary and no former primary can still hold a lease. A fast failover
    * does not wait for the old lease to expire, and it may be wrong about the old primary being dead. The Raft
-   * log is safe regardless, but an external effect, such as an e-mail, must wait until this returns true.
+   * log is safe regardless, but an external effect, such as an email, must wait until this returns true.
    */
   isExclusivePrimary(): boolean {
     const { clock, raftDriver } = this.#options

@@ -59,13 +59,13 @@ export type Events<Rows = unknown, Payload = z.ZodRawShape> = {
   >
   /**
    * Returns the id of the client whose request has caused an event, or null if that is unknown. The limits on
-   * e-mails to unverified addresses count each client separately.
+   * emails to unverified addresses count each client separately.
    */
   findClient?(rows: Rows, event: Pick<StoredEvent, 'type' | 'subject'>): string | null
 }
 
 /**
- * Lets an erasure of personal data find and delete the rows that a module stores by e-mail address. Each of
+ * Lets an erasure of personal data find and delete the rows that a module stores by email address. Each of
  * these rows has a random id with the prefix `o`, because the log and the backups record an erasure by ids
  * and never by address.
  */
@@ -129,7 +129,7 @@ export type ModuleState<
    * bounded.
    */
   eraseUser?(rows: Rows, user: UserId): void
-  /** Lets an erasure find and erase the rows that the module stores by e-mail address. */
+  /** Lets an erasure find and erase the rows that the module stores by email address. */
   readonly personalData?: PersonalData<NoInfer<Rows>>
   /** Deletes an erased user's rows from `local.db`, on every node. */
   eraseLocalUser?(rows: LocalRows, user: UserId): void

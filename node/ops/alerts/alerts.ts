@@ -29,7 +29,7 @@ type AlertContext = Omit<NotifierContext, 'listRecipients' | 'tickMs'> & {
 }
 
 /**
- * E-mails the shop's owners about health issues (troubles) that persist, and sends an external monitor a
+ * Emails the shop's owners about health issues (troubles) that persist, and sends an external monitor a
  * heartbeat to show that the shop is alive. See README.md.
  */
 export function createAlertService(context: AlertContext) {
@@ -51,10 +51,10 @@ export function createAlertService(context: AlertContext) {
       every(clock, tickMs, () => {
         // Do nothing if this node is not a member, or runs a test copy of the shop (`souk restore --copy`).
         // Also wait until every live member has sent a heartbeat, because until then this node may not know
-        // which alert e-mail was sent last.
+        // which alert email was sent last.
         if (!members.selfIsMember() || !failureDetector.isWarmedUp() || fence.isCopy()) return
         notifier.tick()
-        // If an alert e-mail could not be delivered to anybody, stop pinging the external monitor
+        // If an alert email could not be delivered to anybody, stop pinging the external monitor
         // (`--heartbeat-url`). The monitor then raises the alarm instead.
         sender.poll(notifier.hasUndeliveredAlert())
       })
@@ -97,7 +97,7 @@ export function createAlertService(context: AlertContext) {
 }
 
 /**
- * Returns health issues of alerting itself: alert e-mails that can't be sent, and a failing heartbeat to
+ * Returns health issues of alerting itself: alert emails that can't be sent, and a failing heartbeat to
  * the monitor.
  */
 function listIssues(mail: Duty, ping: Duty): HealthIssue[] {
@@ -107,7 +107,7 @@ function listIssues(mail: Duty, ping: Duty): HealthIssue[] {
     mailError !== null && {
       kind: 'alerts-failing',
       nodes: [],
-      sentence: 'An alert can’t be sent by e-mail.',
+      sentence: 'An alert can’t be sent by email.',
       remedy: `Cause: ${mailError}. The nodes keep trying. To check a correction: souk alerts test.`,
     },
     pingError !== null && {
@@ -121,7 +121,7 @@ function listIssues(mail: Duty, ping: Duty): HealthIssue[] {
 }
 
 /**
- * E-mails the owners immediately that this node is stopping for good because another cluster has taken
+ * Emails the owners immediately that this node is stopping for good because another cluster has taken
  * over. A regular alert would come too late, since no node of this cluster will be left to send it.
  */
 async function announceRetirement(context: AlertContext, reason: string): Promise<void> {
@@ -131,8 +131,8 @@ async function announceRetirement(context: AlertContext, reason: string): Promis
     ...renderRetirement(readShopProfile(), nodeConfig.node, reason),
     isSentDespite: 'replaced' as const,
   }
-  // Derive the e-mail's Message-ID from the cluster id and the reason. Several members may each send this
-  // e-mail as they stop, and mail clients drop duplicates with the same id.
+  // Derive the email's Message-ID from the cluster id and the reason. Several members may each send this
+  // email as they stop, and mail clients drop duplicates with the same id.
   const key = `retirement ${stores.local.clusterId()} ${reason}`
   const send = async (to: string): Promise<void> => {
     const { problem, answer } = await mail.sendDirectly({ ...content, to }, `${key} ${to}`)

@@ -22,7 +22,7 @@ type DutyOptions = {
 }
 
 /**
- * A job that one member does for the whole cluster, such as sending alert e-mails. There is no election: the
+ * A job that one member does for the whole cluster, such as sending alert emails. There is no election: the
  * first live member in the member list that is configured for the job does it. If that member fails at the
  * job, it keeps retrying, and the next member tries too.
  */

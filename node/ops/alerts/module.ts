@@ -8,7 +8,7 @@ import { alertDetailsRpc, alertsHeartbeat } from './messages.ts'
 import type { NoticeRow } from './notifier.ts'
 import type { AlertPorts } from './port.ts'
 
-/** E-mails to the owners about lasting troubles, and a heartbeat to the operator's monitor. */
+/** Emails to the owners about lasting troubles, and a heartbeat to the operator's monitor. */
 export const alertsModule = defineModule({
   name: 'alerts',
   needs: [settingsModule, mailModule, monitoringModule, webhooksModule],
@@ -22,8 +22,8 @@ export const alertsModule = defineModule({
   fields: [alertsHeartbeat],
   rpcs: [alertDetailsRpc],
   counters: {
-    alerts_sent_total: 'E-mails about alerts that the SMTP server accepted from this node.',
-    alerts_failed_total: 'Attempts of this node to send an e-mail about alerts that failed.',
+    alerts_sent_total: 'Emails about alerts that the SMTP server accepted from this node.',
+    alerts_failed_total: 'Attempts of this node to send an email about alerts that failed.',
     heartbeat_requests_failed_total: 'Requests of this node to --heartbeat-url that failed.',
   },
   create: (core, services, ports: AlertPorts) => ({

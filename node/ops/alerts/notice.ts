@@ -1,5 +1,5 @@
 /**
- * Decides when the owners get an alert e-mail, and what the e-mail lists. The content of one e-mail is called
+ * Decides when the owners get an alert email, and what the email lists. The content of one email is called
  * a notice. These functions take the time as an argument, and read no clock.
  */
 
@@ -7,26 +7,26 @@ import { dayMs } from '#util/durations.ts'
 import { troublesMax, type Alert, type Notice, type NoticeVersion, type Trouble } from './messages.ts'
 import { holdKey, type TroubleTracker } from './troubles.ts'
 
-/** The time between reminder e-mails. An e-mail that can't be delivered is also retried for this long. */
+/** The time between reminder emails. An email that can't be delivered is also retried for this long. */
 const reminderIntervalMs = dayMs
 
-/** The inputs for deciding whether to create or send an alert e-mail. `last` is the latest such e-mail. */
+/** The inputs for deciding whether to create or send an alert email. `last` is the latest such email. */
 export type Situation = {
   readonly last: Notice | null
   readonly tracker: TroubleTracker
   readonly nowMs: number
-  /** The value of `--alert-after`, which is also the shortest time between two alert e-mails. */
+  /** The value of `--alert-after`, which is also the shortest time between two alert emails. */
   readonly afterMs: number
 }
 
-/** Returns the fields of a notice (the content of an alert e-mail) that `isLater` compares. */
+/** Returns the fields of a notice (the content of an alert email) that `isLater` compares. */
 export function toVersion({ sequence, revision, id, isTold, owed }: Notice): NoticeVersion {
   return { sequence, revision, id, isTold, owedCount: owed.length }
 }
 
 /**
- * Returns whether the alert e-mail `one` supersedes `other`. If both have the same sequence number, a
- * delivered e-mail wins over an undelivered one, even if the undelivered one has a higher `revision`. A host
+ * Returns whether the alert email `one` supersedes `other`. If both have the same sequence number, a
+ * delivered email wins over an undelivered one, even if the undelivered one has a higher `revision`. A host
  * that is cut off from the network may count up many revisions that nobody receives.
  */
 export function isLater(one: NoticeVersion, other: NoticeVersion | null): boolean {
@@ -38,15 +38,15 @@ export function isLater(one: NoticeVersion, other: NoticeVersion | null): boolea
 }
 
 /**
- * Returns the age of an alert e-mail as an absolute value. Otherwise an e-mail that a wrong clock dated in
- * the future would delay the next e-mail until that date.
+ * Returns the age of an alert email as an absolute value. Otherwise an email that a wrong clock dated in
+ * the future would delay the next email until that date.
  */
 function getAgeMs({ atMs }: Notice, nowMs: number): number {
   return Math.abs(nowMs - atMs)
 }
 
 /**
- * Returns whether a new alert e-mail is needed. That is the case if a trouble (health issue) has lasted long
+ * Returns whether a new alert email is needed. That is the case if a trouble (health issue) has lasted long
  * enough, if a reported trouble has ended, or if a reminder is due.
  */
 export function isNoticeDue({ last, tracker, nowMs, afterMs }: Situation): boolean {
@@ -60,14 +60,14 @@ export function isNoticeDue({ last, tracker, nowMs, afterMs }: Situation): boole
   if (open.length < troublesMax && tracker.listLasting().some((key) => !open.includes(key))) return true
   const states = open.map((key) => tracker.getState(key))
   // Wait if a reported trouble has disappeared, but not yet for long enough to count as ended. Troubles that
-  // end at about the same time are then reported in one e-mail.
+  // end at about the same time are then reported in one email.
   if (states.includes('ending')) return false
   return states.includes('ended') || (states.includes('present') && ageMs >= reminderIntervalMs)
 }
 
 /**
- * Returns whether the latest alert e-mail should be sent now to the addresses that have not received it. If
- * all of the e-mail's troubles have disappeared meanwhile, it is not sent, and a later e-mail reports their
+ * Returns whether the latest alert email should be sent now to the addresses that have not received it. If
+ * all of the email's troubles have disappeared meanwhile, it is not sent, and a later email reports their
  * end.
  */
 export function isDeliveryDue({ last, tracker, nowMs }: Situation): boolean {
@@ -77,7 +77,7 @@ export function isDeliveryDue({ last, tracker, nowMs }: Situation): boolean {
 }
 
 /**
- * Returns the content of the next alert e-mail, or null if there is nothing to report. `troubles` supplies
+ * Returns the content of the next alert email, or null if there is nothing to report. `troubles` supplies
  * the current wording of each trouble (health issue).
  */
 export function createNotice(
@@ -86,7 +86,7 @@ export function createNotice(
   { id, owed }: Pick<Notice, 'id' | 'owed'>,
 ): Notice | null {
   const before = last?.open ?? []
-  // If the previous e-mail was delivered to nobody, this e-mail replaces it. So this e-mail must also report
+  // If the previous email was delivered to nobody, this email replaces it. So this email must also report
   // the alerts that the previous one listed as new or ended.
   const undelivered = last?.isTold === false ? last : null
   const hasEnded = ({ key }: Alert): boolean => tracker.getState(key) === 'ended'

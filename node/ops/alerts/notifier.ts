@@ -20,12 +20,12 @@ import { renderNotice } from './text.ts'
 import { toTroubles, createTroubleTracker, type TroubleTracker } from './troubles.ts'
 
 /**
- * When an alert e-mail is due, each member waits this many ticks longer than the member before it in the
- * member list. So normally only one member creates the e-mail.
+ * When an alert email is due, each member waits this many ticks longer than the member before it in the
+ * member list. So normally only one member creates the email.
  */
 const staggerTicks = 3
 
-/** The row of `local.db` that stores the latest notice (the content of an alert e-mail). */
+/** The row of `local.db` that stores the latest notice (the content of an alert email). */
 export type NoticeRow = { get(): unknown; set(notice: Notice): void }
 
 /** The dependencies of the notifier. */
@@ -38,7 +38,7 @@ export type NotifierContext = Core<unknown, { readonly alertNotice: NoticeRow }>
   }
 
 /**
- * Turns the troubles of all live members into notices (alert e-mails), and sends each notice to the owners.
+ * Turns the troubles of all live members into notices (alert emails), and sends each notice to the owners.
  * It never uses the Raft log, so it also works without a primary.
  */
 export class Notifier {
@@ -74,7 +74,7 @@ export class Notifier {
     }))
   }
 
-  /** The content of the latest alert e-mail that this node knows of. */
+  /** The content of the latest alert email that this node knows of. */
   get notice(): Notice | null {
     return this.#notice
   }
@@ -88,7 +88,7 @@ export class Notifier {
   }
 
   /**
-   * Returns whether the latest alert e-mail was delivered to nobody, and reports a trouble that has not
+   * Returns whether the latest alert email was delivered to nobody, and reports a trouble that has not
    * ended.
    */
   hasUndeliveredAlert(): boolean {
@@ -97,7 +97,7 @@ export class Notifier {
   }
 
   /**
-   * Records the current troubles (health issues). Then it fetches a peer's newer alert e-mail, creates a new
+   * Records the current troubles (health issues). Then it fetches a peer's newer alert email, creates a new
    * one, or sends the current one, as needed. Call it every `tickMs`, once this member has heard from its
    * live peers.
    */
@@ -146,7 +146,7 @@ export class Notifier {
   }
 
   /**
-   * Fetches the latest notice (the content of an alert e-mail) from each live peer, and keeps the newest.
+   * Fetches the latest notice (the content of an alert email) from each live peer, and keeps the newest.
    * Then, if it is this node's turn and a new notice is still due, creates it.
    */
   async #exchange(isTurn: boolean): Promise<void> {
@@ -176,7 +176,7 @@ export class Notifier {
     if (clock.isStopped || !isLater(toVersion(notice), this.#notice && toVersion(this.#notice))) return
     this.#notice = notice
     failureDetector.announce()
-    // Save the alert e-mail to disk, but don't wait for the write or depend on its success. The write fails
+    // Save the alert email to disk, but don't wait for the write or depend on its success. The write fails
     // if the disk is full, and the alert about the full disk must still be sent.
     writeDurably(stores.local, () => stores.local.alertNotice.set(notice)).catch((error: unknown) => {
       if (!clock.isStopped) logger.warn({ reason: String(error) }, 'an alert may be repeated after a restart')
@@ -188,7 +188,7 @@ export class Notifier {
   }
 
   /**
-   * Tries once to send an alert e-mail to each address that has not received it. Returns the last error, or
+   * Tries once to send an alert email to each address that has not received it. Returns the last error, or
    * null.
    */
   async #deliver(notice: Notice): Promise<string | null> {

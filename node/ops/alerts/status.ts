@@ -6,7 +6,7 @@ export type AlertStatus = {
   /** `--alert-after`. */
   readonly afterMs: number
   readonly recipients: readonly string[]
-  /** The live nodes that can send e-mail. */
+  /** The live nodes that can send email. */
   readonly mailNodes: readonly string[]
   /** The live nodes that have `--heartbeat-url`. */
   readonly heartbeatNodes: readonly string[]
@@ -14,7 +14,7 @@ export type AlertStatus = {
   readonly testedAt: string | null
   readonly open: readonly (Omit<Trouble, 'seenBy'> & { readonly since: string })[]
   /**
-   * The last alert, reminder or resolution e-mail. `isSent` is true once the SMTP server has accepted it for
+   * The last alert, reminder or resolution email. `isSent` is true once the SMTP server has accepted it for
    * at least one address.
    */
   readonly lastNotice: { readonly at: string; readonly isSent: boolean } | null
@@ -24,7 +24,7 @@ export type AlertStatus = {
 export type AlertTest = {
   /** The node that sent it. */
   readonly node: string
-  /** `problem` is null if the SMTP server accepted the e-mail. */
+  /** `problem` is null if the SMTP server accepted the email. */
   readonly mails: readonly {
     readonly to: string
     readonly problem: MailProblem | null
@@ -34,7 +34,7 @@ export type AlertTest = {
   readonly heartbeat: { readonly error: string | null } | null
   /**
    * Whether the test was recorded, which completes its step in the setup checklist. That requires a primary,
-   * and that the SMTP server accepted the e-mail for every address.
+   * and that the SMTP server accepted the email for every address.
    */
   readonly isRecorded: boolean
 }

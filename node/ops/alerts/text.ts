@@ -1,4 +1,4 @@
-/** The e-mails about alerts. They are English, like the status that they quote. */
+/** The emails about alerts. They are English, like the status that they quote. */
 
 import { formatMinute } from '#node/core/log/outcome.ts'
 import type { Mail } from '#node/shop/mail/mail.ts'
@@ -8,7 +8,7 @@ import type { Alert, Notice } from './messages.ts'
 import type { ShopProfile } from './port.ts'
 import { waitingKey } from './troubles.ts'
 
-/** An e-mail without its recipient. */
+/** An email without its recipient. */
 export type AlertMail = Omit<Mail, 'to'>
 /**
  * The lines of a paragraph. In HTML, a paragraph of several lines has a bold first line, and a URL at the end
@@ -45,7 +45,7 @@ function render({ name }: ShopProfile, subject: string, paragraphs: readonly Par
 function describeFooter({ url }: ShopProfile): Paragraph[] {
   return [
     [`To see the current state, run souk status on a host, or open ${url}/cluster`],
-    [`To choose who gets these e-mails, open ${url}/admin/alerts`],
+    [`To choose who gets these emails, open ${url}/admin/alerts`],
   ]
 }
 
@@ -87,7 +87,7 @@ function describeSubject(notice: Notice): string {
   return `${label}: ${describeEnded(ended[0], notice)}${more(ended.length)}`
 }
 
-/** Renders the subject and body of an alert, reminder or resolution e-mail. */
+/** Renders the subject and body of an alert, reminder or resolution email. */
 export function renderNotice(notice: Notice, shop: ShopProfile): AlertMail {
   const open = groupBySentence(notice.open).map((same): Paragraph => {
     const [{ key, sentence, remedy, seenBy }] = same
@@ -111,7 +111,7 @@ export function renderNotice(notice: Notice, shop: ShopProfile): AlertMail {
   const closing =
     open.length === 0
       ? 'What to do: nothing, if you know the cause. Otherwise souk events and the logs show what happened.'
-      : 'You get a reminder every day, and an e-mail when it is over.'
+      : 'You get a reminder every day, and an email when it is over.'
   const opening =
     open.length === 0 ? `${shop.name} has no open alert any more.` : `${shop.name} needs your attention.`
   return render(shop, describeSubject(notice), [
@@ -130,16 +130,16 @@ export function renderTest(shop: ShopProfile, node: string, afterMs: number): Al
     [
       `When ${shop.name} has had a trouble for ${formatDuration(afterMs)}, ` +
         'such as a dead host or a failing backup, ' +
-        'you get an e-mail like this one that says what to do. A reminder follows ' +
-        'every day, and an e-mail when it is over.',
+        'you get an email like this one that says what to do. A reminder follows ' +
+        'every day, and an email when it is over.',
     ],
-    ['If this e-mail is in your spam folder, mark it as wanted.'],
+    ['If this email is in your spam folder, mark it as wanted.'],
     ...describeFooter(shop),
   ])
 }
 
 /**
- * Renders the e-mail that a running node sends when it stops because another cluster has taken over the shop.
+ * Renders the email that a running node sends when it stops because another cluster has taken over the shop.
  */
 export function renderRetirement(shop: ShopProfile, node: string, reason: string): AlertMail {
   return render(shop, `${node} has stopped for good, because another host has the shop`, [

@@ -52,7 +52,7 @@ function join(texts: readonly (string | null)[]): string {
 export function toTroubles(issues: readonly HealthIssue[], isWaiting: boolean, seenBy: string): Trouble[] {
   const keyed = issues.flatMap((issue, position) => {
     if (position === 0 && isWaiting) return [{ key: issue.kind === holdKey ? holdKey : waitingKey, issue }]
-    // Skip the issue that alert e-mails are failing, because it can't be reported by e-mail.
+    // Skip the issue that alert emails are failing, because it can't be reported by email.
     if (issue.kind === 'alerts-failing') return []
     const family = families[issue.kind] ?? issue.kind
     if (issue.subject !== undefined) return [{ key: `${family} ${issue.subject}`, issue }]
@@ -100,15 +100,15 @@ export function createTroubleTracker(afterMs: number) {
   return {
     /**
      * Records which troubles (health issues) were present during the last `elapsedMs`. `open` has the keys of
-     * the troubles that the latest alert e-mail lists as unresolved. Those are tracked even while they are
+     * the troubles that the latest alert email lists as unresolved. Those are tracked even while they are
      * absent.
      */
     observe(present: ReadonlySet<string>, open: readonly string[], elapsedMs: number): void {
       for (const [key, entry] of entries) {
         const thresholdMs = getThresholdMs(key)
-        // Restart the timing of a health issue if the latest alert e-mail no longer lists it as unresolved.
-        // For example, during a network partition each group of nodes writes its own e-mails. Afterward, this
-        // node may adopt another group's e-mail that doesn't list the issue. Without the reset, the owners
+        // Restart the timing of a health issue if the latest alert email no longer lists it as unresolved.
+        // For example, during a network partition each group of nodes writes its own emails. Afterward, this
+        // node may adopt another group's email that doesn't list the issue. Without the reset, the owners
         // would be alerted about the same issue again at once.
         if (entry.isOpen && !open.includes(key)) Object.assign(entry, { scoreMs: 0, hasLasted: false })
         entry.isOpen = open.includes(key)
@@ -137,7 +137,7 @@ export function createTroubleTracker(afterMs: number) {
 
     /**
      * Returns the keys of the present troubles that are at least halfway to their alert threshold. They cause
-     * no e-mail yet, but are included in an e-mail that is sent for another reason.
+     * no email yet, but are included in an email that is sent for another reason.
      */
     listImminent(): string[] {
       return [...entries].flatMap(([key, { scoreMs, quietMs }]) =>

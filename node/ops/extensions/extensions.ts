@@ -13,7 +13,7 @@ import { keepSubscriptions } from './subscriptions.ts'
 
 /**
  * How long an extension's failure is reported as a health issue. It is below the default `--alert-after`, so
- * a single failure sends no e-mail.
+ * a single failure sends no email.
  */
 export const failingForMs = 120_000
 const logIntervalMs = 60_000

@@ -18,7 +18,7 @@ export const accountRecordSchema = z.object({
   isEmailVerified: z.literal(true).optional(),
   /** Log index at which all earlier sessions were revoked. Absent if that never happened. */
   sessionsSince: z.int().min(1).optional(),
-  /** The language of the page on which the latest e-mail about the account was requested. */
+  /** The language of the page on which the latest email about the account was requested. */
   locale: requestLocaleSchema,
 })
 /** An account as voters store it, including the password hash. */
@@ -40,7 +40,7 @@ export const accountEventTypes = [
   'account.deleted',
 ] as const
 
-/** Most previous e-mail addresses that are stored per account. */
+/** Most previous email addresses that are stored per account. */
 export const previousEmailsMax = 5
 
 /** An account without its credentials and session state. `previousEmails` is absent if there are none. */
@@ -84,7 +84,7 @@ export type UserInfo = {
 export type AuthenticatedUser = { user: UserInfo; assignment: HomeLocation; sessionsSince: LogIndex }
 
 /**
- * Returns whether the account's data is known to come from the owner of its e-mail address or from staff.
+ * Returns whether the account's data is known to come from the owner of its email address or from staff.
  * That is the case if the address is verified, or if staff imported the account and it has no password yet.
  * Any other account may have been registered by a stranger with somebody else's address.
  */

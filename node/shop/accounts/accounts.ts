@@ -63,7 +63,7 @@ type Sessions = ReturnType<typeof createSessions>
 type CompleteLogin = ReturnType<typeof createGuests>['completeLogin']
 type Registration = Credentials & { readonly name?: string; readonly id?: CommandId }
 
-/** Returns an e-mail address as accounts store it. Lookups normalize it further with `normalizeEmail`. */
+/** Returns an email address as accounts store it. Lookups normalize it further with `normalizeEmail`. */
 export function cleanEmail(email: string): string {
   return email.trim().normalize('NFC').toLowerCase()
 }
@@ -143,7 +143,7 @@ function createLogins(context: AccountContext, completeLogin: CompleteLogin) {
     }
     // Validate before proposing: voters can't apply a log entry that does not parse.
     if (!accountRecordSchema.safeParse(account).success)
-      throw invalidRequest('not a valid e-mail address or name')
+      throw invalidRequest('not a valid email address or name')
     return account
   }
 
@@ -172,13 +172,13 @@ function createLogins(context: AccountContext, completeLogin: CompleteLogin) {
 
   /**
    * Checks the credentials and merges the cart of `input.guest` into the account's.
-   * @throws `unauthorized`, with the same message for an unknown e-mail and a wrong password
+   * @throws `unauthorized`, with the same message for an unknown email and a wrong password
    */
   async function logIn(input: Credentials): Promise<AuthenticatedUser> {
     const account = await findByEmail(context, cleanEmail(input.email))
-    // Hash even for an unknown e-mail, so that timing does not reveal accounts (OWASP).
+    // Hash even for an unknown email, so that timing does not reveal accounts (OWASP).
     const isRight = await hasher.verify(input.password, account?.passwordHash || null)
-    if (account === null || !isRight) throw new SoukError('unauthorized', 'wrong e-mail address or password')
+    if (account === null || !isRight) throw new SoukError('unauthorized', 'wrong email address or password')
     return await completeLogin(account, input.guest)
   }
 
@@ -202,7 +202,7 @@ function createLogins(context: AccountContext, completeLogin: CompleteLogin) {
   }
 }
 
-/** Changes the password and the e-mail address of an account whose owner knows the password. */
+/** Changes the password and the email address of an account whose owner knows the password. */
 function createCredentialChanges(context: AccountContext, { endSessions }: Sessions) {
   const { hasher } = context
   /**
@@ -231,7 +231,7 @@ function createCredentialChanges(context: AccountContext, { endSessions }: Sessi
     },
 
     /**
-     * Changes the e-mail address after verifying the password, and revokes all sessions and reset links.
+     * Changes the email address after verifying the password, and revokes all sessions and reset links.
      * Returns the `sessionsSince` for the next session token.
      *
      * @throws `email-taken`, `too-many-requests`
@@ -239,7 +239,7 @@ function createCredentialChanges(context: AccountContext, { endSessions }: Sessi
     async changeEmail(user: UserId, change: Omit<Credentials, 'guest'>, locale?: string): Promise<LogIndex> {
       const email = cleanEmail(change.email)
       if (!accountRecordSchema.shape.email.safeParse(email).success)
-        throw invalidRequest('not a valid e-mail address')
+        throw invalidRequest('not a valid email address')
       const { passwordHash: previousHash } = await verifyPassword(user, change.password)
       return await endSessions(setEmail, { user, previousHash, email, locale })
     },
@@ -263,13 +263,13 @@ function createPasswordResets(
   return {
     /**
      * Records a password reset request as an event, which causes the reset link to be mailed. Idempotent per
-     * `id`. `client` identifies the requester, for the rate limits on outgoing e-mail.
+     * `id`. `client` identifies the requester, for the rate limits on outgoing email.
      *
      * @throws `no-primary`, `outcome-unknown`
      */
     async requestPasswordReset({ email, id, client, locale }: ResetRequest): Promise<void> {
       const account = await findByEmail(context, cleanEmail(email))
-      // Commit a log entry even for an unknown e-mail address, with a made-up account id. Otherwise the
+      // Commit a log entry even for an unknown email address, with a made-up account id. Otherwise the
       // response time would reveal which addresses have an account.
       const user = account?.id ?? createAccountId(random.bytes(16))
       await log.propose(recordPasswordReset, id, { user, client, locale })
@@ -302,7 +302,7 @@ function createPasswordResets(
     },
 
     /**
-     * Returns an account's e-mail address, and whether a reset keeps the account whoever makes it.
+     * Returns an account's email address, and whether a reset keeps the account whoever makes it.
      * @throws `unauthorized` if the account was deleted, `no-primary`
      */
     async previewReset(user: UserId): Promise<{ email: string; isTrusted: boolean }> {

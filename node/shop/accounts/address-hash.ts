@@ -10,7 +10,7 @@ export const hashPrefix = 'oadd0e5ed'
 export const addressHashSchema = text().regex(new RegExp(`^${hashPrefix}[0-9a-f]{24}$`))
 
 /**
- * Returns the keyed hash by which imports recognize an erased e-mail address. It has the form of an order's id,
+ * Returns the keyed hash by which imports recognize an erased email address. It has the form of an order's id,
  * so that the lists of erasures carry it into a restore of an older backup.
  *
  * The key is the random id of the shop's first cluster. Unlike the cluster secret, that id never changes, and

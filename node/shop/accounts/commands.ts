@@ -22,7 +22,7 @@ import { accountText, addressText, guestLinkText } from './digest.ts'
 const resetRequestsMax = 3
 const resetRequestWindowMs = 3_600_000
 /**
- * Most e-mail changes per account and sliding window. Each change sends a notification to the previous
+ * Most email changes per account and sliding window. Each change sends a notification to the previous
  * address. The limit is below `previousEmailsMax`, so rapid further changes can't delete that address before
  * it is notified.
  */
@@ -43,7 +43,7 @@ function updateDigest(tables: AccountRows, before: string | null, after: string 
   tables.accounts.setDigest(digest.toDigest())
 }
 
-/** Creates an account unless its e-mail or id is taken. */
+/** Creates an account unless its email or id is taken. */
 export const createAccount = command('account.create', {
   level: 1,
   body: z.object({ account: accountRecordSchema }),
@@ -51,7 +51,7 @@ export const createAccount = command('account.create', {
   isRepeatableForDay: true,
   apply(tables: AccountRows, { account }) {
     if (tables.accounts.byEmail(account.email) !== null)
-      return failed('email-taken', 'an account with this e-mail address exists already')
+      return failed('email-taken', 'an account with this email address exists already')
     if (tables.accounts.get(account.id) !== null)
       return failed('conflict', 'an account with this id exists already')
     // Reject the id of an erased account, because every node permanently discards data with that id.
@@ -104,7 +104,7 @@ export const setPassword = command('account.password', {
 })
 
 /**
- * Sets a new password through a reset link, marks the e-mail address as verified, and revokes all sessions.
+ * Sets a new password through a reset link, marks the email address as verified, and revokes all sessions.
  *
  * An unverified account may have been registered by a stranger, who could have stored their own name and
  * addresses in it. So unless the account is trusted (see `isTrusted`) or the request comes from one of its
@@ -116,7 +116,7 @@ export const resetPassword = command('account.reset-password', {
     user: userIdSchema,
     /**
      * The account's `sessionsSince` when the link was requested. Any later revocation of all sessions, such
-     * as by a change of the e-mail address, raises the account's value and so invalidates the link.
+     * as by a change of the email address, raises the account's value and so invalidates the link.
      */
     since: z.int().min(0),
     passwordHash: text().max(300),
@@ -144,7 +144,7 @@ export const resetPassword = command('account.reset-password', {
   },
 })
 
-/** Changes the e-mail address unless another account has it, and revokes all sessions and reset links. */
+/** Changes the email address unless another account has it, and revokes all sessions and reset links. */
 export const setEmail = command('account.email', {
   level: 1,
   body: z.object({
@@ -158,11 +158,11 @@ export const setEmail = command('account.email', {
     const account = checkAccount(tables, precondition)
     if ('result' in account) return account
     if ((tables.accounts.byEmail(email) ?? account).id !== account.id)
-      return failed('email-taken', 'an account with this e-mail address exists already')
+      return failed('email-taken', 'an account with this email address exists already')
     if (email !== account.email) {
       const timeMs = tables.clusterTimeMs()
       if (tables.emailChanges.countSince(account.id, timeMs - emailChangeWindowMs) >= emailChangesMax)
-        return failed('too-many-requests', `an e-mail address can change ${emailChangesMax} times a day`)
+        return failed('too-many-requests', `an email address can change ${emailChangesMax} times a day`)
       tables.emailChanges.append(account.id, account.email, timeMs)
     }
     const isEmailVerified = email === account.email ? account.isEmailVerified : undefined
@@ -197,7 +197,7 @@ export const revokeSessions = command('account.revoke-sessions', {
 })
 
 /**
- * Records a request for a password reset link, or for a link that verifies the e-mail address. Requests
+ * Records a request for a password reset link, or for a link that verifies the email address. Requests
  * beyond `resetRequestsMax` per account and hour are ignored. The result is always null, so it reveals
  * neither whether the account exists nor whether the limit was hit.
  */
@@ -224,7 +224,7 @@ export const recordPasswordReset = command('account.record-password-reset', {
 })
 
 /**
- * Marks an account's e-mail address as verified. Fails if the account's sessions were revoked after the link
+ * Marks an account's email address as verified. Fails if the account's sessions were revoked after the link
  * was requested (`since`), which happens for example when the address changes.
  */
 export const verifyEmail = command('account.verify-email', {

@@ -3,10 +3,10 @@ import { normalizeEmail } from '#util/email.ts'
 import type { UserId } from '#util/ids.ts'
 import { previousEmailsMax, type accountEventTypes } from './account.ts'
 
-/** Identifies a change of an e-mail address. `number` counts the account's changes, and is never reused. */
+/** Identifies a change of an email address. `number` counts the account's changes, and is never reused. */
 export type EmailChangeId = { readonly account: UserId; readonly number: number }
 
-/** Table `email_changes`: each account's most recent previous e-mail addresses. */
+/** Table `email_changes`: each account's most recent previous email addresses. */
 export class EmailChangeTable extends PublishingTable<typeof accountEventTypes> {
   /** Records a change, appends its event, and deletes the account's oldest change beyond the limit. */
   append(account: UserId, previous: string, atMs: number): void {
@@ -37,7 +37,7 @@ export class EmailChangeTable extends PublishingTable<typeof accountEventTypes> 
     return this.connection.column(sql, account)
   }
 
-  /** Returns the e-mail changes, of any account, whose previous address is `email`. */
+  /** Returns the email changes, of any account, whose previous address is `email`. */
   findByPrevious(email: string, limit: number): EmailChangeId[] {
     const sql = 'SELECT account, number FROM email_changes WHERE previous_key = ? LIMIT ?'
     return this.connection.all(sql, normalizeEmail(email), limit)

@@ -1,7 +1,7 @@
 import { Table } from '#node/core/state/table.ts'
 import { hashPrefix } from './address-hash.ts'
 
-/** Table `erased_addresses`: the hashes of the e-mail addresses that no import may bring back. */
+/** Table `erased_addresses`: the hashes of the email addresses that no import may bring back. */
 export class ErasedAddressTable extends Table {
   has(hash: string): boolean {
     return this.connection.exists('SELECT 1 FROM erased_addresses WHERE hash = ?', hash)

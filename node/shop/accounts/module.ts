@@ -139,7 +139,7 @@ export const accountsModule = defineModule({
        * revoked after the request.
        */
       verificationSince: z.int().min(0),
-      /** The language of the e-mail about the event. Absent for the shop's own language. */
+      /** The language of the email about the event. Absent for the shop's own language. */
       accountLocale: text(),
     },
     load: ({ accounts, emailChanges }, { type, subject, subjectVersion }) => {

@@ -3,7 +3,7 @@ import { query } from '#node/core/module.ts'
 import { text, userIdSchema } from '#util/id-schemas.ts'
 import { accountRecordSchema, accountSummarySchema, accountsPerPage } from './account.ts'
 
-/** Longest e-mail address in a lookup. Must match the limit in `accountRecordSchema`. */
+/** Longest email address in a lookup. Must match the limit in `accountRecordSchema`. */
 export const emailLengthMax = 254
 
 const accountOfUser = {
@@ -12,7 +12,7 @@ const accountOfUser = {
   response: accountRecordSchema.nullable(),
 } as const
 
-/** Finds an account by its e-mail, ignoring case. */
+/** Finds an account by its email, ignoring case. */
 export const accountByEmail = query('account-by-email', {
   level: 1,
   request: z.object({ email: text().max(emailLengthMax) }),

@@ -86,7 +86,7 @@ export class ContentService {
   }
 
   /**
-   * Returns whether pages and e-mails link to the withdrawal function, the online form with which consumers
+   * Returns whether pages and emails link to the withdrawal function, the online form with which consumers
    * withdraw from a purchase. `isUnderEuLaw` says whether EU consumer law concerns the reader. By default, the
    * result is for any shopper that the shop may have.
    */

@@ -109,7 +109,7 @@ export const discountFieldsSchema = z.object({
   usesMax: z.int().min(1).nullable(),
   /**
    * Whether each customer may use the code only once. Customers are recognized by their account, guest
-   * session or e-mail address.
+   * session or email address.
    */
   isOncePerCustomer: z.boolean(),
   /** The handles of the collections whose products it covers. Without `products` too, it covers all. */

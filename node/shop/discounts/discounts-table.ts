@@ -236,7 +236,7 @@ export class DiscountTable extends PublishingTable<typeof discountEventTypes> {
   }
 
   /**
-   * Returns whether a paid or shipped order has used a once-per-customer discount with the customer's e-mail
+   * Returns whether a paid or shipped order has used a once-per-customer discount with the customer's email
    * address. Three things are looked up: the address in `email`, the address of the account `user`, and the
    * account that is registered with `email`.
    *
@@ -272,7 +272,7 @@ export class DiscountTable extends PublishingTable<typeof discountEventTypes> {
 
   /**
    * Marks an order's use of a discount as confirmed. From then on, `hasEmailUsed` counts it against the
-   * order's e-mail address.
+   * order's email address.
    */
   confirm(order: OrderId): void {
     this.connection.run('UPDATE discount_uses SET is_confirmed = 1 WHERE "order" = ?', order)

@@ -134,7 +134,7 @@ export function createDiscountService(
      * Returns the discount if the user can use it now, and otherwise the reason. The read may be stale, because
      * the state machine checks the code again when it places the order. Amounts are in `currency`.
      *
-     * Earlier uses with the same e-mail address are checked only when the order is placed. Checking them here
+     * Earlier uses with the same email address are checked only when the order is placed. Checking them here
      * would let anybody find out whether an address has ordered.
      * @throws `no-primary` if no voter responds
      */

@@ -1,4 +1,4 @@
-/** The erasure commands. None of them has an e-mail address, and each does a bounded amount of work. */
+/** The erasure commands. None of them has an email address, and each does a bounded amount of work. */
 
 import { z } from 'zod'
 import { command } from '#node/core/log/commands.ts'
@@ -101,7 +101,7 @@ export const eraseOrders = command('orders.erase', {
 })
 
 /**
- * Erases previous e-mail addresses of accounts. Each of `changes` identifies one change of address, whose old
+ * Erases previous email addresses of accounts. Each of `changes` identifies one change of address, whose old
  * address is erased.
  */
 export const erasePreviousEmails = command('previous-emails.erase', {
@@ -131,8 +131,8 @@ export const recordErasedAddress = command('erased-address.record', {
 })
 
 /**
- * Erases personal records (stored items that belong to an e-mail address, such as an extension's queued
- * e-mails) by their erasure ids. It also makes every node purge deleted data from its files. With an empty
+ * Erases personal records (stored items that belong to an email address, such as an extension's queued
+ * emails) by their erasure ids. It also makes every node purge deleted data from its files. With an empty
  * list, that purge is its only effect.
  */
 export const eraseRecords = command('records.erase', {

@@ -11,7 +11,7 @@ type Request = { order: OrderId; afterIndex: LogIndex; limit: number }
 type Page = { ids: OrderId[]; next: LogIndex | null }
 
 /**
- * Finds the next orders of the customer of `order`, who has no e-mail address. `order` itself comes last,
+ * Finds the next orders of the customer of `order`, who has no email address. `order` itself comes last,
  * because only its contact leads to the others, and each page is erased before the next is read.
  */
 export const contactOrdersReport: Report<Request, Page> = {

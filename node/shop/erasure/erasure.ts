@@ -10,12 +10,12 @@ import type { UserId } from '#util/ids.ts'
 export const ordersPerCommandMax = 25
 /** Most invoices from which one command deletes the buyer's name and address. */
 export const buyersPerCommandMax = 500
-/** Maximum previous e-mail addresses that one command erases. */
+/** Maximum previous email addresses that one command erases. */
 export const previousEmailsPerCommandMax = 500
 /** Maximum open orders listed in an `ErasureReport`. */
 export const openOrdersListedMax = 100
 
-/** Identifies the e-mail changes in which accounts gave up a certain address. */
+/** Identifies the email changes in which accounts gave up a certain address. */
 export const emailChangesSchema = z
   .array(z.object({ account: userIdSchema, number: z.int() }))
   .max(previousEmailsPerCommandMax)
@@ -35,10 +35,10 @@ export const foundOrderSchema = z.object({
 
 /** The data that the shop stores about a person, which an erasure removes. */
 export type ErasureReport = {
-  /** The account with the e-mail address, if any. */
+  /** The account with the email address, if any. */
   account: UserId | null
   /**
-   * The accounts that previously used this e-mail address. They are not erased, because they may belong to
+   * The accounts that previously used this email address. They are not erased, because they may belong to
    * somebody else.
    */
   formerAccounts: UserId[]
@@ -53,9 +53,9 @@ export type ErasureReport = {
    * `openOrdersListedMax`.
    */
   unpaid: ErasureReport['pending']
-  /** For each module that declares `personalData`, by its name: the number of rows with the e-mail address. */
+  /** For each module that declares `personalData`, by its name: the number of rows with the email address. */
   rowsByModule: Partial<Record<string, number>>
-  /** The number of personal records, which include the queued e-mails of extensions. */
+  /** The number of personal records, which include the queued emails of extensions. */
   records: number
   /** The number of invoices and credit notes of these orders. */
   invoices: number

@@ -39,7 +39,7 @@ const continueIntervalMs = 2_000
 /** The most addresses that one query looks up. No batch of an import is larger. */
 const addressesPerQueryMax = 200
 
-/** Finds a page of the orders that belong to an account or have a contact e-mail. */
+/** Finds a page of the orders that belong to an account or have a contact email. */
 const ordersOfPerson = query('orders-of-person', {
   level: 1,
   request: z.object({
@@ -49,14 +49,14 @@ const ordersOfPerson = query('orders-of-person', {
   }),
   response: foundPageSchema,
 })
-/** Finds a page of the orders of a customer who has no e-mail address, by one of those orders. */
+/** Finds a page of the orders of a customer who has no email address, by one of those orders. */
 const ordersOfContact = query('orders-of-contact', {
   level: 4,
   request: z.object({ order: orderIdSchema, afterIndex: z.int().min(0) }),
   response: foundPageSchema,
 })
 /**
- * Finds a batch of the guest orders that were placed with an account's e-mail address. The account owns those
+ * Finds a batch of the guest orders that were placed with an account's email address. The account owns those
  * orders only if it has verified the address; otherwise the result is empty.
  */
 const claimedOrders = query('claimed-orders', {
@@ -137,7 +137,7 @@ export class ErasureService {
     try {
       for (let orders; (orders = await log.query(claimedOrders, { user })).length > 0; hasErased = true)
         await log.submit(eraseOrders, { orders })
-      // Erase the other data that is stored under this e-mail address only if the account has verified the
+      // Erase the other data that is stored under this email address only if the account has verified the
       // address. Otherwise anybody could register with a stranger's address and erase the stranger's data.
       if (account.isEmailVerified) {
         await this.#recordAddress(account.email)
@@ -159,8 +159,8 @@ export class ErasureService {
   }
 
   /**
-   * Returns what `erase` would erase: the account with this e-mail, its orders and those of its linked
-   * guests, every order with this e-mail in its contact or on an invoice, its personal records, and its rows
+   * Returns what `erase` would erase: the account with this email, its orders and those of its linked
+   * guests, every order with this email in its contact or on an invoice, its personal records, and its rows
    * in every module that declares `personalData`. Case and surrounding whitespace are ignored.
    * @throws `no-primary`.
    */
@@ -195,7 +195,7 @@ export class ErasureService {
   }
 
   /**
-   * Like `preview`, for the customer of an order that has no e-mail address. That customer has only orders:
+   * Like `preview`, for the customer of an order that has no email address. That customer has only orders:
    * those with the same `contactKey`.
    * @throws `no-primary`
    */
@@ -272,7 +272,7 @@ export class ErasureService {
   }
 
   /**
-   * Calls `visit` with each page of the rows that have this e-mail address, in every module that declares
+   * Calls `visit` with each page of the rows that have this email address, in every module that declares
    * `personalData`. Returns the number of those rows by module.
    */
   async #visitModules(

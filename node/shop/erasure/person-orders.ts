@@ -11,7 +11,7 @@ type Request = { email: string; account: UserId | null; afterIndex: LogIndex; li
 type Page = { ids: OrderId[]; next: LogIndex | null }
 
 /**
- * Finds the next orders with personal data that belong to an account or its guests, or have the e-mail in
+ * Finds the next orders with personal data that belong to an account or its guests, or have the email in
  * their contact or on an invoice, in log order. A page may be empty and still have a `next`.
  */
 export const personOrdersReport: Report<Request, Page> = {

@@ -14,8 +14,8 @@ export const feedEventSchema = z.object({
   subject: text(),
   /**
    * Set on an event about an order or an invoice, if its command has appended several of those. It lists them
-   * all, oldest first. They concern one order and its exchanges, and the customer gets one e-mail about them.
-   * Only a payment's receipt and its invoice are two e-mails.
+   * all, oldest first. They concern one order and its exchanges, and the customer gets one email about them.
+   * Only a payment's receipt and its invoice are two emails.
    */
   batch: z.array(z.object({ number: z.int(), type: text() })).optional(),
 })

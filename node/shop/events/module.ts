@@ -51,7 +51,7 @@ export const eventsModule = defineModule({
   },
   counters: {
     delivery_attempts_reassigned_total:
-      'E-mails and webhook requests that this node, as primary, took back from a sender.',
+      'Emails and webhook requests that this node, as primary, took back from a sender.',
   },
   create: (core) => ({ feed: new EventFeed(core) }),
 })

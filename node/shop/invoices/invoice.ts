@@ -72,7 +72,7 @@ export const invoiceSchema = z.object({
   /** The document's language, and the merchant's overrides of the document's texts in that language. */
   locale: text(),
   texts: z.record(text(), text()),
-  /** The order's `locale`. The document's e-mail is in that language, even if the document is not. */
+  /** The order's `locale`. The document's email is in that language, even if the document is not. */
   orderLocale: text().optional(),
   /**
    * For a translated document: pairs of a tax's name and its translation. `taxes` keeps the original names,
@@ -154,7 +154,7 @@ export const invoiceSchema = z.object({
 export type Invoice = z.infer<typeof invoiceSchema>
 /**
  * An invoice before it has its number. The buyer's `email` is never printed. It is stored only so that an
- * erasure by e-mail address finds the document.
+ * erasure by email address finds the document.
  */
 export type InvoiceDraft = Omit<Invoice, 'number'> & { email: string | null }
 

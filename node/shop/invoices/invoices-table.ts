@@ -309,7 +309,7 @@ export class InvoiceTable extends PublishingTable<typeof invoiceEventTypes> {
   }
 
   /**
-   * Erases the buyer of an order's documents. If the shop has a retention period, only the e-mail address is
+   * Erases the buyer of an order's documents. If the shop has a retention period, only the email address is
    * deleted now. The name and postal address then stay until `deleteExpiredBuyers` deletes them.
    */
   eraseBuyers(order: OrderId): void {

@@ -31,7 +31,7 @@ import { mailReaders, toAudience, toReader } from './readers.ts'
 import { failedMailsMax, type MailDelivery, type MailResult } from './status.ts'
 
 /**
- * How e-mails are scheduled in each reader's queue. In addition, all readers together must stay within the
+ * How emails are scheduled in each reader's queue. In addition, all readers together must stay within the
  * SMTP server's connection limit.
  */
 export const mailPolicy: QueuePolicy = {
@@ -39,7 +39,7 @@ export const mailPolicy: QueuePolicy = {
   receiverBackoff: { minMs: 200, maxMs: 200_000 },
   droppedEventsMax: failedMailsMax,
   outlastsOutages: true,
-  // Only e-mails about orders are sent in sequence. For accounts, a password reset must not wait behind an
+  // Only emails about orders are sent in sequence. For accounts, a password reset must not wait behind an
   // undeliverable notification to the account's previous address.
   isOrdered: (type) => type.startsWith('order.'),
 }
@@ -55,7 +55,7 @@ export type MailContext = Core<
   }
 
 /**
- * The delivery channel for e-mail. It renders each e-mail that the dispatcher schedules, and hands it to the
+ * The delivery channel for email. It renders each email that the dispatcher schedules, and hands it to the
  * SMTP server.
  */
 export class MailChannel implements Channel<MailResult> {
@@ -64,14 +64,14 @@ export class MailChannel implements Channel<MailResult> {
   readonly rpcs = mailSenderRpcs
   readonly transmitTimeoutMs = sendTimeoutMs
   /**
-   * Limits the sending rate, so that rendering and encoding a backlog of e-mails does not overload the
+   * Limits the sending rate, so that rendering and encoding a backlog of emails does not overload the
    * sending node.
    */
   readonly attemptsPerTick = 40 * mailReaders.length
   readonly history = new DeliveryHistory<MailDelivery>()
   readonly #context: MailContext
   /**
-   * Rate limiters, one per kind of e-mail, so that a flood of orders never delays a password reset. The
+   * Rate limiters, one per kind of email, so that a flood of orders never delays a password reset. The
    * argument is the time window of the limit per recipient address. A stranger can use up that limit by
    * requesting password resets for somebody's account. The window for accounts is therefore only an hour.
    */
@@ -110,7 +110,7 @@ export class MailChannel implements Channel<MailResult> {
 
   /**
    * Returns the limit on concurrent SMTP connections. If the provider's limit is configured, slow
-   * transmissions count toward it too. Otherwise they don't count, so that they can't delay other e-mails.
+   * transmissions count toward it too. Otherwise they don't count, so that they can't delay other emails.
    */
   connectionLimit() {
     const given = this.#context.smtp()?.connectionsMax ?? null
@@ -127,24 +127,24 @@ export class MailChannel implements Channel<MailResult> {
     // The Message-ID is derived from this key. The key is unique: the run's id is random, and a restored shop
     // never reuses an event number.
     const key = `${settings.read(mailRunSetting).value?.id} ${event.number} ${audience}`
-    const item = `e-mail to ${audience}: event ${event.number}`
+    const item = `email to ${audience}: event ${event.number}`
     try {
       const mail = await composeMail(event, audience)
       failedItems.clear(item)
       return mail === null ? 'skipped' : await this.#complete(mail, key)
     } catch (error) {
       const answer = sanitizeResponse(redactAddresses(String(error)))
-      // Report a bug with the redacted text, because the error may quote an e-mail address.
+      // Report a bug with the redacted text, because the error may quote an email address.
       if (!isSoukError(error)) failedItems.report(item, answer)
       return { problem: 'content', status: null, answer }
     }
   }
 
   /**
-   * Applies the rate limits to e-mails that an anonymous visitor can trigger for free. Returns null to allow
-   * the e-mail, or a `limit` result to hold it back.
+   * Applies the rate limits to emails that an anonymous visitor can trigger for free. Returns null to allow
+   * the email, or a `limit` result to hold it back.
    *
-   * E-mails about paid, shipped or staff-created orders are exempt. So are e-mails with an invoice or a
+   * Emails about paid, shipped or staff-created orders are exempt. So are emails with an invoice or a
    * gift card, which require a payment or staff, and the receipts of withdrawals, which have limits of their own.
    * An invoice does not exempt an order that gift cards have paid, because canceling that order is free.
    */
@@ -164,7 +164,7 @@ export class MailChannel implements Channel<MailResult> {
           hasType('order.payment-requested') ||
           (hasType('invoice') && sumCardPayments(order) === 0)
     if (isExempt) {
-      // The order is paid, shipped or otherwise known to be genuine, so stop counting its earlier e-mails
+      // The order is paid, shipped or otherwise known to be genuine, so stop counting its earlier emails
       // toward the rate limits. Otherwise real orders during a sale would use up the limits.
       if (order !== null)
         for (const kind of ['order', 'orderCopy'] as const) this.#limiters[kind].release(order.id, to)
@@ -187,12 +187,12 @@ export class MailChannel implements Channel<MailResult> {
     if (delivery.problem === null) return 'accepted'
     const { limiter, id } = this.#findLimiter(reader, event)
     if (recipient !== null) limiter.release(id, recipient)
-    // Drop a rate-limited e-mail if its order was canceled or refused. Otherwise the backlog from a flood of
+    // Drop a rate-limited email if its order was canceled or refused. Otherwise the backlog from a flood of
     // fake orders would use up the limits for days.
     return delivery.problem === 'limit' && this.#isVoidOrder(event) ? 'skipped' : outcomes[delivery.problem]
   }
 
-  /** Makes one attempt to send a test e-mail, and adds the attempt to the delivery history. */
+  /** Makes one attempt to send a test email, and adds the attempt to the delivery history. */
   async sendTest(mail: Mail): Promise<MailDelivery> {
     const { clock, nodeConfig } = this.#context
     const startedAtMs = clock.monotonicMs()
@@ -205,7 +205,7 @@ export class MailChannel implements Channel<MailResult> {
   }
 
   /**
-   * Makes one attempt to send an e-mail that belongs to no event. Without a `key`, its Message-ID is random.
+   * Makes one attempt to send an email that belongs to no event. Without a `key`, its Message-ID is random.
    */
   async sendOnce(mail: Mail, key?: string): Promise<MailResult> {
     const prepared = await this.#complete(mail, key ?? this.#context.random.bytes(16).toHex())
@@ -221,7 +221,7 @@ export class MailChannel implements Channel<MailResult> {
     const { event, type, answer } = delivery
     const audience = toAudience(reader)
     metrics.add('mails_undeliverable_total')
-    logger.warn({ audience, event, type, reason: answer }, 'an e-mail is undeliverable; see /admin/mail')
+    logger.warn({ audience, event, type, reason: answer }, 'an email is undeliverable; see /admin/mail')
   }
 
   #findOrder({ type, subject }: FeedEvent): OrderRecord | null {
@@ -238,7 +238,7 @@ export class MailChannel implements Channel<MailResult> {
   }
 
   /**
-   * Returns the id of the client (the visitor) whose request caused an e-mail, or null if it is unknown, as
+   * Returns the id of the client (the visitor) whose request caused an email, or null if it is unknown, as
    * it is for a canceled order.
    */
   #findClient({ type, subject }: FeedEvent): string | null {
@@ -252,8 +252,8 @@ export class MailChannel implements Channel<MailResult> {
   }
 
   /**
-   * Returns the rate limiter that is responsible for an e-mail, and the id under which that limiter counts
-   * the e-mail.
+   * Returns the rate limiter that is responsible for an email, and the id under which that limiter counts
+   * the email.
    */
   #findLimiter(reader: string, { type, subject, number }: FeedEvent): { limiter: MailLimiter; id: string } {
     const { order, account, subscription, orderCopy, withdrawalCopy } = this.#limiters
@@ -269,7 +269,7 @@ export class MailChannel implements Channel<MailResult> {
   }
 
   /**
-   * Prepares an e-mail for transmission: renders its documents as attachments, and adds the sender address
+   * Prepares an email for transmission: renders its documents as attachments, and adds the sender address
    * and the Message-ID. The Message-ID is a hash of `key`, so it does not reveal the event number, and with
    * it the shop's volume.
    */

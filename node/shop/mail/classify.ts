@@ -25,7 +25,7 @@ export const outcomes: { readonly [problem in MailProblem]: DeliveryOutcome } = 
 const sessionProblems: { readonly [status: number]: MailProblem } = { 421: 'connection', 530: 'login' }
 
 /**
- * The address with which Souk asks whether the SMTP server relays at all. It never gets an e-mail.
+ * The address with which Souk asks whether the SMTP server relays at all. It never gets an email.
  *
  * The address must be valid, and every mail domain has a postmaster (RFC 5321, section 4.5.1). It must also
  * be foreign to the server, because a server that refuses to relay still accepts its own domains. That rules
@@ -35,7 +35,7 @@ const sessionProblems: { readonly [status: number]: MailProblem } = { 421: 'conn
 export const controlAddress = 'postmaster@iana.org'
 
 /**
- * Replaces the e-mail addresses in a reply, so that the delivery history and the log hold no personal data.
+ * Replaces the email addresses in a reply, so that the delivery history and the log hold no personal data.
  */
 export function redactAddresses(text: string): string {
   return text.replaceAll(/\S+/g, (word) => (word.includes('@') ? '[address]' : word))
@@ -44,10 +44,10 @@ export function redactAddresses(text: string): string {
 /**
  * Returns why an SMTP transaction failed, or null if it succeeded.
  *
- * A refused recipient may mean a mistyped address, or a server that takes no e-mail from this host. Servers
+ * A refused recipient may mean a mistyped address, or a server that takes no email from this host. Servers
  * word both alike, so this function asks the server about `controlAddress`, and compares the replies.
  *
- * @param to The recipient of the e-mail.
+ * @param to The recipient of the email.
  * @param probe Asks the server, from the same host, whether it would accept an address.
  */
 export async function classifyResponse(

@@ -17,13 +17,13 @@ import {
 import { mailReaders } from './readers.ts'
 import { failedMailsMax } from './status.ts'
 
-/** Saves the delivery progress of all e-mail queues, so that the next primary can resume from it. */
+/** Saves the delivery progress of all email queues, so that the next primary can resume from it. */
 export const saveMailProgress = command('mail.checkpoint', {
   level: 1,
   body: createCheckpointSchema(mailReaders.length, failedMailsMax),
   result: z.boolean(),
   // Mark the command as housekeeping, so that it does not make the latest backup count as outdated. The
-  // command runs every second while an e-mail is waiting, and a restore discards the saved progress anyway.
+  // command runs every second while an email is waiting, and a restore discards the saved progress anyway.
   isHousekeeping: () => true,
   apply: ({ mail }: { readonly mail: ProgressTable }, checkpoint) => succeeded(mail.put(checkpoint)),
 })
@@ -34,7 +34,7 @@ type Rows = RecordRows &
   Pick<CoreRows, 'calendarMs'> & { readonly appendMailEvent: AppendEvent<typeof queuedEventTypes> }
 
 /**
- * Queues an e-mail of an extension, unless an e-mail with this `id` is already stored. `owner` is the
+ * Queues an email of an extension, unless an email with this `id` is already stored. `owner` is the
  * recipient's address, normalized by `toComparableEmail`.
  */
 export const queueMail = command('mail.queue', {
@@ -54,7 +54,7 @@ export const queueMail = command('mail.queue', {
   },
 })
 
-/** Deletes the next expired e-mails, and returns whether there were any. */
+/** Deletes the next expired emails, and returns whether there were any. */
 export const expireMails = command('mail.expire', {
   level: 1,
   body: z.object({}),

@@ -6,11 +6,11 @@ import { defaultMailLimits, type MailSettings } from './mail.ts'
 
 /**
  * The most mailboxes, and the most clients, that a limiter tracks, at about 300 bytes each. With the default
- * limits, at most 4,800 mailboxes get an e-mail in a day.
+ * limits, at most 4,800 mailboxes get an email in a day.
  */
 const mailboxesMax = 50_000
 
-/** When each counted e-mail was sent, by its id, oldest first. */
+/** When each counted email was sent, by its id, oldest first. */
 type SlidingLog = Map<string, number>
 
 /**
@@ -34,16 +34,16 @@ function hasCapacity(log: SlidingLog, startMs: number, max: number): boolean {
 }
 
 /**
- * Limits the e-mails that an anonymous client can trigger for free. There is a limit per mailbox, and an
+ * Limits the emails that an anonymous client can trigger for free. There is a limit per mailbox, and an
  * hourly limit on the total.
  *
- * Once the hourly limit is reached, a reserve of the same size remains for clients that have caused no e-mail
- * in the last hour. So one client that floods the shop can't delay everybody else's e-mails.
+ * Once the hourly limit is reached, a reserve of the same size remains for clients that have caused no email
+ * in the last hour. So one client that floods the shop can't delay everybody else's emails.
  */
 export function createMailLimiter(mailboxWindowMs: number) {
   const all: SlidingLog = new Map()
   const byMailbox = new LruMap<string, SlidingLog>(mailboxesMax)
-  /** The id of each client's latest e-mail. */
+  /** The id of each client's latest email. */
   const latestByClient = new LruMap<string, string>(mailboxesMax)
 
   function hasReserve(client: string | null, perHour: number): boolean {
@@ -53,7 +53,7 @@ export function createMailLimiter(mailboxWindowMs: number) {
 
   return {
     /**
-     * Counts an e-mail, once per `id` and mailbox. Returns false, and counts nothing, if it would exceed a
+     * Counts an email, once per `id` and mailbox. Returns false, and counts nothing, if it would exceed a
      * limit.
      */
     acquire(
@@ -76,7 +76,7 @@ export function createMailLimiter(mailboxWindowMs: number) {
       return true
     },
 
-    /** Removes an e-mail from the counts, so that it no longer uses up the limits. */
+    /** Removes an email from the counts, so that it no longer uses up the limits. */
     release(id: string, to: string): void {
       all.delete(id)
       byMailbox.peek(toMailboxKey(to))?.delete(id)

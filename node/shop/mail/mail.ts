@@ -5,14 +5,14 @@ import type { Setting } from '#node/shop/settings/setting.ts'
 import { text } from '#util/id-schemas.ts'
 
 /**
- * Who an e-mail is for. Each audience reads the event feed separately, so retrying the merchant's e-mail
+ * Who an email is for. Each audience reads the event feed separately, so retrying the merchant's email
  * never repeats the customer's, and vice versa.
  */
 export const audiences = ['customer', 'merchant'] as const
-/** Who an e-mail is for. */
+/** Who an email is for. */
 export type Audience = (typeof audiences)[number]
 
-/** A file in an e-mail. With `cid`, it is an image that the HTML shows as `cid:<cid>`. */
+/** A file in an email. With `cid`, it is an image that the HTML shows as `cid:<cid>`. */
 export type Attachment = {
   readonly cid?: string
   readonly filename: string
@@ -26,7 +26,7 @@ export type MailDocument = Pick<Attachment, 'filename'> & {
   readonly render: () => Promise<readonly Attachment[]>
 }
 
-/** The content of an e-mail. The mail module adds the sender's address and the Message-ID. */
+/** The content of an email. The mail module adds the sender's address and the Message-ID. */
 export type Mail = {
   /** One address, without a display name. */
   readonly to: string
@@ -40,44 +40,44 @@ export type Mail = {
   readonly html: string
   readonly attachments: readonly Attachment[]
   readonly documents?: readonly MailDocument[]
-  /** Set on the preview of an e-mail that is out of date, and so is not sent. */
+  /** Set on the preview of an email that is out of date, and so is not sent. */
   readonly isObsolete?: true
   /**
    * Set on the alert that tells the owners that this cluster was replaced (by a restore or recovery) or is on
-   * hold (waiting for `souk recover`). In those states the cluster sends no other e-mail.
+   * hold (waiting for `souk recover`). In those states the cluster sends no other email.
    */
   readonly isSentDespite?: 'replaced' | 'on-hold'
 }
 
 /**
- * Renders the e-mail about an event, or returns null if the audience gets none. It has no side effects: a
+ * Renders the email about an event, or returns null if the audience gets none. It has no side effects: a
  * sender calls it for each delivery attempt, and any node for a preview. If it rejects, the delivery is
- * retried. An e-mail that is out of date is rendered only for a preview.
+ * retried. An email that is out of date is rendered only for a preview.
  */
 export type ComposeMail = (event: FeedEvent, audience: Audience, purpose?: 'preview') => Promise<Mail | null>
 
-/** Maximum length of an e-mail address, in characters (RFC 5321). */
+/** Maximum length of an email address, in characters (RFC 5321). */
 const mailAddressLengthMax = 254
 
-/** The limits on e-mails to unverified addresses, unless the merchant sets others. */
+/** The limits on emails to unverified addresses, unless the merchant sets others. */
 export const defaultMailLimits = { unverifiedPerAddressMax: 10, unverifiedPerHourMax: 100 } as const
 /** The highest value that the merchant may set for those limits. It bounds the limiter's memory. */
 export const mailLimitMax = 100_000
 const limitSchema = z.int().min(1).max(mailLimitMax).optional()
 
 const mailSettingsSchema = z.object({
-  /** The address that e-mails are sent from. Until it is set, e-mails wait. */
+  /** The address that emails are sent from. Until it is set, emails wait. */
   senderAddress: text().max(mailAddressLengthMax).nullable(),
   /** The address that gets the merchant's copies, or null for no copies. */
   merchantAddress: text().max(mailAddressLengthMax).nullable(),
   unverifiedPerAddressMax: limitSchema,
   unverifiedPerHourMax: limitSchema,
 })
-/** The merchant's e-mail addresses and limits. */
+/** The merchant's email addresses and limits. */
 export type MailSettings = z.infer<typeof mailSettingsSchema>
 
 /**
- * The setting that stores the merchant's e-mail addresses. The SMTP server is a command-line flag instead,
+ * The setting that stores the merchant's email addresses. The SMTP server is a command-line flag instead,
  * because its URL contains a password, and settings end up in backups.
  */
 export const mailSetting: Setting<MailSettings> = {
@@ -87,7 +87,7 @@ export const mailSetting: Setting<MailSettings> = {
 }
 
 /**
- * The current period of e-mail delivery (its id, and the event after which it began), or null while e-mail is
+ * The current period of email delivery (its id, and the event after which it began), or null while email is
  * off. It is stored as a setting so that every node knows it.
  */
 export const mailRunSetting: Setting<Run | null> = {

@@ -21,11 +21,11 @@ import { mergeStates, toAudience, toReader } from './readers.ts'
 import type { MailDelivery, MailProblem, MailResult, MailStatus } from './status.ts'
 import { watchMail } from './troubles.ts'
 
-/** Timeout for the primary to queue an e-mail again and commit that. */
+/** Timeout for the primary to queue an email again and commit that. */
 const resendTimeoutMs = 5_000
 const testText = 'This is a test email from your shop. Its SMTP server and sender address work.'
 
-/** Sends the shop's e-mails, as scheduled by the primary, and reports their status from any node. */
+/** Sends the shop's emails, as scheduled by the primary, and reports their status from any node. */
 export function createMailService(context: MailContext & PatiencePort) {
   const { alertAfterMs, log, logger, rpc, settings, shop, smtp } = context
   const previews = createMailPreviews(context)
@@ -52,10 +52,10 @@ export function createMailService(context: MailContext & PatiencePort) {
     counts: () => dispatcher.counts(),
 
     /**
-     * Queues an extension's e-mail. Further calls with the same `key` and recipient within seven days have no
+     * Queues an extension's email. Further calls with the same `key` and recipient within seven days have no
      * effect.
      *
-     * @throws `conflict` if too many e-mails are stored, `no-primary`, `outcome-unknown`
+     * @throws `conflict` if too many emails are stored, `no-primary`, `outcome-unknown`
      */
     async queue(key: string, mail: QueuedMail): Promise<void> {
       const owner = toComparableEmail(mail.to)
@@ -64,11 +64,11 @@ export function createMailService(context: MailContext & PatiencePort) {
 
     /**
      * Returns true if this node has an SMTP server and a sender address. Unlike `isOn`, this does not depend
-     * on a log entry having switched e-mail on.
+     * on a log entry having switched email on.
      */
     canSend: (): boolean => smtp() !== null && settings.read(mailSetting).value.senderAddress !== null,
 
-    /** Sends a test e-mail from this node, and returns the server's response. */
+    /** Sends a test email from this node, and returns the server's response. */
     async test(to: string, senderName: string): Promise<MailDelivery> {
       const html = `<!doctype html><html lang="en"><body><p>${testText}</p></body></html>`
       const mail = { to, senderName, subject: 'Test email', text: testText, html, attachments: [] }
@@ -76,12 +76,12 @@ export function createMailService(context: MailContext & PatiencePort) {
     },
 
     /**
-     * Makes one attempt to send an e-mail from this node, and returns whether it was accepted. The e-mail
+     * Makes one attempt to send an email from this node, and returns whether it was accepted. The email
      * bypasses the queue, so it is not retried and can't be previewed.
      */
     async sendOnce(mail: Mail): Promise<boolean> {
       const { problem, answer } = await channel.sendOnce(mail)
-      if (problem !== null) logger.warn({ reason: answer }, 'failed to send an e-mail to staff')
+      if (problem !== null) logger.warn({ reason: answer }, 'failed to send an email to staff')
       return problem === null
     },
 
@@ -94,8 +94,8 @@ export function createMailService(context: MailContext & PatiencePort) {
     },
 
     /**
-     * Queues an e-mail again. It is rendered anew, so it goes to the order's current address.
-     * @throws SoukError `not-found`, `conflict` while e-mail is off or if the e-mail is out of date,
+     * Queues an email again. It is rendered anew, so it goes to the order's current address.
+     * @throws SoukError `not-found`, `conflict` while email is off or if the email is out of date,
      * `no-primary`, `overloaded` or `outcome-unknown`.
      */
     async resend(event: number, audience: Audience): Promise<void> {
@@ -112,17 +112,17 @@ export function createMailService(context: MailContext & PatiencePort) {
 /** The object that `createMailService` returns. */
 export type MailService = ReturnType<typeof createMailService>
 
-/** Reports the state of e-mail, and discards what waits. */
+/** Reports the state of email, and discards what waits. */
 function createStatus(context: MailContext, channel: MailChannel, dispatcher: Dispatcher<MailResult>) {
   const { nodeConfig, rpc, settings, smtp } = context
   rpc.handle(mailReportRpc, async () => report())
 
-  /** Returns true if e-mail is on and has a sender address. */
+  /** Returns true if email is on and has a sender address. */
   function isConfigured(): boolean {
     return isOn(context) && settings.read(mailSetting).value.senderAddress !== null
   }
 
-  /** Returns the state of e-mail in the whole cluster, collected from all live members. */
+  /** Returns the state of email in the whole cluster, collected from all live members. */
   async function status(): Promise<MailStatus> {
     const reports = [report(), ...(await collectReports(context, mailReportRpc, {}))]
     const primary = isOn(context) ? reports.find(({ queues }) => queues.length > 0) : undefined
@@ -169,7 +169,7 @@ function createStatus(context: MailContext, channel: MailChannel, dispatcher: Di
     isConfigured,
 
     /**
-     * Discards the waiting and the failed e-mails. If no node has an SMTP server, it also switches e-mail
+     * Discards the waiting and the failed emails. If no node has an SMTP server, it also switches email
      * off.
      * @throws SoukError `no-primary` or `outcome-unknown`.
      */
@@ -181,7 +181,7 @@ function createStatus(context: MailContext, channel: MailChannel, dispatcher: Di
   }
 }
 
-/** Runs the dispatcher, and the jobs that keep e-mail going. */
+/** Runs the dispatcher, and the jobs that keep email going. */
 function startJobs(context: MailContext, dispatcher: Dispatcher<MailResult>): void {
   const { clock, clusterTime, log, logger, members, rpc, settings, shop } = context
   /** The configuration at the last tick. */
@@ -193,7 +193,7 @@ function startJobs(context: MailContext, dispatcher: Dispatcher<MailResult>): vo
     retryIfReconfigured()
     dispatcher.tick()
   })
-  repeatingTask(context, hourMs, expire, 'failed to delete expired e-mails')
+  repeatingTask(context, hourMs, expire, 'failed to delete expired emails')
 
   async function expire(): Promise<void> {
     while (log.mayRunJobs() && listExpiredMails(shop.records, getTrustedMs(clusterTime), 1).length > 0)
@@ -201,8 +201,8 @@ function startJobs(context: MailContext, dispatcher: Dispatcher<MailResult>): vo
   }
 
   /**
-   * Switches e-mail on if it is off and this node has an SMTP server. Delivery starts at the current end of
-   * the event feed, so older events get no e-mail.
+   * Switches email on if it is off and this node has an SMTP server. Delivery starts at the current end of
+   * the event feed, so older events get no email.
    */
   function switchOn(): void {
     if (isSwitchingOn || context.smtp() === null || isOn(context) || !members.selfIsMember()) return
@@ -210,7 +210,7 @@ function startJobs(context: MailContext, dispatcher: Dispatcher<MailResult>): vo
     newRun(context)
       .then((run) => settings.update(mailRunSetting, (current) => current ?? run))
       .then(
-        (run) => logger.info({ after: run?.after }, 'switched e-mail on'),
+        (run) => logger.info({ after: run?.after }, 'switched email on'),
         // Ignore expected errors, because the next tick retries.
         ignoreExpected,
       )
@@ -225,14 +225,14 @@ function startJobs(context: MailContext, dispatcher: Dispatcher<MailResult>): vo
     const { revision } = settings.read(mailSetting)
     if (primary === null || (configuration?.smtp === smtp && configuration.revision === revision)) return
     configuration = { smtp, revision }
-    // Ask the primary to retry the failed e-mails now, with the new configuration. A lost request does no
-    // harm: the e-mails are then retried when their backoff ends.
+    // Ask the primary to retry the failed emails now, with the new configuration. A lost request does no
+    // harm: the emails are then retried when their backoff ends.
     if (smtp !== null) void rpc.tryRequest(primary.id, retryMailRpc, {}, { timeoutMs: resendTimeoutMs })
   }
 }
 
 /**
- * Returns true if e-mail is switched on, so that new events get their e-mails, either immediately or as soon
+ * Returns true if email is switched on, so that new events get their emails, either immediately or as soon
  * as the SMTP server works. It reads only local data.
  */
 function isOn({ settings }: MailContext): boolean {

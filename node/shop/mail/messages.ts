@@ -24,10 +24,10 @@ export const mailReportRpc = rpc('mail-report', {
   }),
 })
 
-/** The RPCs by which other members render and send e-mails for the primary. */
+/** The RPCs by which other members render and send emails for the primary. */
 export const mailSenderRpcs = defineSenderRpcs('mail', mailResultSchema)
 
-/** Asks the primary to queue an e-mail again. */
+/** Asks the primary to queue an email again. */
 export const resendMailRpc = rpc('mail-resend', {
   request: z.object({ event: z.int().min(1), audience: z.enum(audiences) }),
   response: z.object({}),
@@ -42,7 +42,7 @@ export const retryMailRpc = rpc('mail-retry', { request: z.object({}), response:
 export const eventsPerQuery = 10
 
 /**
- * Defines the query for the events before a number that may have an e-mail, newest first. `next` is null at
+ * Defines the query for the events before a number that may have an email, newest first. `next` is null at
  * the start of the feed.
  */
 export function defineMailEventsQuery(event: z.ZodType<FeedEvent>) {

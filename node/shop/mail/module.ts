@@ -11,7 +11,7 @@ import { mailReportRpc, mailSenderRpcs, resendMailRpc, retryMailRpc } from './me
 import type { MailPorts } from './port.ts'
 import { findQueuedMail, queuedEventTypes, queuedMailSchema } from './queued.ts'
 
-/** At-least-once delivery of e-mails about the event feed. */
+/** At-least-once delivery of emails about the event feed. */
 export const mailModule = defineModule({
   name: 'mail',
   needs: [recordsModule, settingsModule, eventsModule, ordersModule],
@@ -31,17 +31,17 @@ export const mailModule = defineModule({
     load: ({ records }, { subject }) => ({ queuedMail: findQueuedMail(records, subject) }),
   },
   counters: {
-    mail_attempts_total: 'E-mail deliveries that were attempted while this node was primary.',
-    mail_attempts_failed_total: 'E-mail deliveries that failed.',
-    mail_attempts_limited_total: 'E-mail deliveries that a limit on unverified addresses prevented.',
-    mails_undeliverable_total: 'E-mails that the SMTP server refused for good.',
+    mail_attempts_total: 'Email deliveries that were attempted while this node was primary.',
+    mail_attempts_failed_total: 'Email deliveries that failed.',
+    mail_attempts_limited_total: 'Email deliveries that a limit on unverified addresses prevented.',
+    mails_undeliverable_total: 'Emails that the SMTP server refused for good.',
   },
   create: (core, { records, settings, feed }, ports: MailPorts & PatiencePort) => {
     const mail = createMailService({ ...ports, ...core, records, settings, feed })
     core.metrics.collect(({ gauge }) => {
       const { waiting, failingMs } = mail.counts()
-      gauge('mails_waiting', 'E-mails that are queued for delivery, on the primary.', waiting)
-      gauge('mail_failing_seconds', 'How long e-mail has been failing, on the primary.', failingMs / 1_000)
+      gauge('mails_waiting', 'Emails that are queued for delivery, on the primary.', waiting)
+      gauge('mail_failing_seconds', 'How long email has been failing, on the primary.', failingMs / 1_000)
     })
     return { mail }
   },

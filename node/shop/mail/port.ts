@@ -1,6 +1,6 @@
 import type { ComposeMail, Mail, Audience } from './mail.ts'
 
-/** An e-mail with everything that its delivery needs. */
+/** An email with everything that its delivery needs. */
 export type OutgoingMail = Omit<Mail, 'documents'> & {
   readonly from: string
   readonly messageId: string
@@ -14,8 +14,8 @@ export type OutgoingMail = Omit<Mail, 'documents'> & {
 /** How an SMTP transaction ended. */
 export type SmtpResponse = {
   /**
-   * The step that failed, or null if the server accepted the e-mail. `copy` means that nothing was attempted,
-   * because this cluster is a restored copy of the shop, which must not send e-mail.
+   * The step that failed, or null if the server accepted the email. `copy` means that nothing was attempted,
+   * because this cluster is a restored copy of the shop, which must not send email.
    */
   readonly failedAt: 'copy' | 'connection' | 'tls' | 'login' | 'sender' | 'recipient' | 'message' | null
   /** The SMTP reply code, or null if there was no reply. */
@@ -25,7 +25,7 @@ export type SmtpResponse = {
 }
 
 /**
- * The total time limit for sending one e-mail. It also cuts off a server that keeps the connection alive by
+ * The total time limit for sending one email. It also cuts off a server that keeps the connection alive by
  * sending a byte at a time.
  */
 export const sendTimeoutMs = 60_000
@@ -34,9 +34,9 @@ export const smtpConnections = { standard: 9, max: 30 } as const
 
 /** The client of an SMTP server. */
 export type SmtpClient = {
-  /** How many e-mails the server takes from this shop at once, or null if that is not known. */
+  /** How many emails the server takes from this shop at once, or null if that is not known. */
   readonly connectionsMax: number | null
-  /** Hands one e-mail to the server. Never rejects, and resolves within `sendTimeoutMs`. */
+  /** Hands one email to the server. Never rejects, and resolves within `sendTimeoutMs`. */
   readonly send: (mail: OutgoingMail) => Promise<SmtpResponse>
 }
 
@@ -47,7 +47,7 @@ export type MailPorts = {
    * client.
    */
   readonly smtp: () => SmtpClient | null
-  /** The event types for which each audience may get an e-mail, as a filter for `matchesTypeFilter`. */
+  /** The event types for which each audience may get an email, as a filter for `matchesTypeFilter`. */
   readonly mailedEvents: { readonly [audience in Audience]: readonly string[] }
   readonly composeMail: ComposeMail
 }

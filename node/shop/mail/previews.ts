@@ -10,19 +10,19 @@ import { defineMailEventsQuery, eventsPerQuery } from './messages.ts'
 const rowsPerQuery = 2_000
 /**
  * A page ends after this many queries, even if it is still empty. That happens when a large import has filled
- * the feed with events that have no e-mail.
+ * the feed with events that have no email.
  */
 const queriesPerPageMax = 25
-/** A page ends once it has this many e-mails. */
+/** A page ends once it has this many emails. */
 const mailsPerPageMin = 15
 
-/** An e-mail as it would be sent now, with its event. */
+/** An email as it would be sent now, with its event. */
 type Preview = { readonly event: FeedEvent; readonly audience: Audience; readonly mail: Mail }
 type PreviewPage = { readonly items: Preview[]; readonly next: number | null }
 type EventPage = { readonly events: FeedEvent[]; readonly next: number | null }
 
 /**
- * Renders the e-mails of past events on demand, at any node. Nothing is stored, so erased data never appears.
+ * Renders the emails of past events on demand, at any node. Nothing is stored, so erased data never appears.
  */
 export function createMailPreviews(context: MailContext) {
   const { clock, composeMail, failedItems, feed, log, mailedEvents, shop } = context
@@ -30,15 +30,15 @@ export function createMailPreviews(context: MailContext) {
   log.handleQuery(eventsQuery, ({ before, limit }) => readLocal(before, limit))
 
   /**
-   * Like `render`, but reports an e-mail that fails and returns null, so that the list has the other e-mails.
+   * Like `render`, but reports an email that fails and returns null, so that the list has the other emails.
    */
   async function tryRender(event: FeedEvent, audience: Audience): Promise<Preview | null> {
     try {
       return await render(event, audience)
     } catch (error) {
       if (isSoukError(error)) throw error
-      // Report the redacted text, because the error may quote an e-mail address.
-      failedItems.report(`e-mail preview: event ${event.number}`, redactAddresses(String(error)))
+      // Report the redacted text, because the error may quote an email address.
+      failedItems.report(`email preview: event ${event.number}`, redactAddresses(String(error)))
       return null
     }
   }
@@ -60,7 +60,7 @@ export function createMailPreviews(context: MailContext) {
 
   return {
     /**
-     * Returns the e-mails of the events before the number `before`, newest first. Pass the result's `next` to
+     * Returns the emails of the events before the number `before`, newest first. Pass the result's `next` to
      * get the following page.
      *
      * @throws SoukError `no-primary`
@@ -86,7 +86,7 @@ export function createMailPreviews(context: MailContext) {
     },
 
     /**
-     * Returns one e-mail.
+     * Returns one email.
      * @throws SoukError `not-found` if the event has none for the audience, or `no-primary`.
      */
     async get(number: number, audience: Audience): Promise<Preview> {

@@ -1,7 +1,7 @@
 /**
- * The readers of the event feed that send e-mail. Each reader has its own queue. E-mails to customers are
+ * The readers of the event feed that send email. Each reader has its own queue. Emails to customers are
  * split among five readers, so that a backlog of one kind (invoice PDFs, subscription requests, an
- * extension's e-mails, or the orders of a sale) does not delay the others, such as password resets.
+ * extension's emails, or the orders of a sale) does not delay the others, such as password resets.
  */
 
 import type { ReaderState } from '#node/shop/events/delivery/delivery.ts'
@@ -10,7 +10,7 @@ import { audiences, type Audience } from './mail.ts'
 /** The names of the readers. */
 export const mailReaders = [...audiences, 'invoices', 'accounts', 'subscribers', 'queued'] as const
 
-/** Returns the reader that sends an audience's e-mails about a type of event. */
+/** Returns the reader that sends an audience's emails about a type of event. */
 export function toReader(audience: Audience, type: string): string {
   if (audience === 'merchant') return audience
   if (type === 'invoice.issued') return 'invoices'
@@ -19,7 +19,7 @@ export function toReader(audience: Audience, type: string): string {
   return type.startsWith('account.') ? 'accounts' : audience
 }
 
-/** Returns who gets a reader's e-mails. */
+/** Returns who gets a reader's emails. */
 export function toAudience(reader: string): Audience {
   return reader === 'merchant' ? 'merchant' : 'customer'
 }

@@ -8,17 +8,17 @@ import { toAudience } from './readers.ts'
 import type { MailProblem } from './status.ts'
 
 /**
- * After a change of primary, how long the former primary keeps reporting why e-mails were failing. By then
+ * After a change of primary, how long the former primary keeps reporting why emails were failing. By then
  * the new primary has made its own attempts, and reports the cause itself.
  */
 const handOverMs = minuteMs
 /**
- * If the server refuses this many e-mails by policy and accepts none, it is assumed to have blocked the shop.
+ * If the server refuses this many emails by policy and accepts none, it is assumed to have blocked the shop.
  */
 const refusedMailsMin = 3
 
 /**
- * Returns why the e-mails of one queue fail, or null if their recipients may be the cause. Such failures must
+ * Returns why the emails of one queue fail, or null if their recipients may be the cause. Such failures must
  * not raise an alert. Otherwise anybody could raise one by ordering with an address that the SMTP server
  * defers.
  */
@@ -29,13 +29,13 @@ function findCause(channel: MailChannel, progress: Progress): MailProblem | null
     .find(({ event, problem }) => event !== null && problem !== 'recipient' && problem !== 'limit')
   const problem = latest?.problem ?? null
   if (problem === null || outcomes[problem] === 'unavailable' || audience === 'merchant') return problem
-  // Leave out the e-mails that only wait behind an earlier e-mail of their order. Otherwise one refused
+  // Leave out the emails that only wait behind an earlier email of their order. Otherwise one refused
   // address would count three times, once its order is paid and shipped.
   const failed = channel.table().deferredRows(progress).scheduledAfter(0, refusedMailsMin)
   return problem !== 'deferred' && progress.active.length + failed.length >= refusedMailsMin ? problem : null
 }
 
-/** Registers a check that alerts staff when e-mails have been failing for `afterMs`. */
+/** Registers a check that alerts staff when emails have been failing for `afterMs`. */
 export function watchMail(context: MailContext, channel: MailChannel, afterMs: number): void {
   const { clock, log, troubles } = context
   let known: { readonly cause: MailProblem; readonly atMs: number } | null = null
@@ -44,7 +44,7 @@ export function watchMail(context: MailContext, channel: MailChannel, afterMs: n
     const [cause] = log.isPrimary() ? failing.flatMap((reader) => findCause(channel, reader) ?? []) : []
     if (cause !== undefined) known = { cause, atMs: clock.monotonicMs() }
     if (failing.length === 0 || known === null || clock.monotonicMs() - known.atMs > handOverMs) return []
-    const sentence = withValues('The shop’s e-mails are not being sent ({cause}).', { cause: known.cause })
+    const sentence = withValues('The shop’s emails are not being sent ({cause}).', { cause: known.cause })
     const remedy = 'Open /admin/mail, which says what to correct. They are sent as soon as that is done.'
     return [{ kind: 'mail-failing', nodes: [], sentence, remedy }]
   })

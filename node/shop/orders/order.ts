@@ -124,7 +124,7 @@ export const orderRecordSchema = z.object({
   conversion: sellingCurrencySchema.optional(),
   ...itemsSchema.shape,
   /**
-   * The language of the order's pages, e-mails and documents, such as `fr`. It never changes. It is absent
+   * The language of the order's pages, emails and documents, such as `fr`. It never changes. It is absent
    * for the shop's own language, until the merchant changes that language (`former-locales.ts`).
    */
   locale: requestLocaleSchema,
@@ -164,7 +164,7 @@ export const orderRecordSchema = z.object({
   /** Set if the delayed payment still needs the shopper to act, for example to pay a voucher in a store. */
   isShopperActionNeeded: z.literal(true).optional(),
   /**
-   * The log index of the last correction of the e-mail address. Links to the order that were issued before it
+   * The log index of the last correction of the email address. Links to the order that were issued before it
    * no longer work.
    */
   emailChangeIndex: z.int().optional(),
@@ -235,7 +235,7 @@ export const orderRecordSchema = z.object({
   isDeleted: z.literal(true).optional(),
   /**
    * Never stored. Set in the result of a read if the account did not place the order, and sees it only
-   * because the order has the account's e-mail address.
+   * because the order has the account's email address.
    */
   isMatchedByEmail: z.literal(true).optional(),
   /** Never stored. For a pending order: what its gift cards will pay once it is placed. */

@@ -396,7 +396,7 @@ export class OrderTable extends Table {
 
   /**
    * Publishes an event about the order's current revision. While the order is in review after a restore, the
-   * event is `order.held` instead, which sends no e-mail and triggers no other action.
+   * event is `order.held` instead, which sends no email and triggers no other action.
    */
   appendEvent(order: OrderRecord, step: Step): void {
     assert(step !== 'pending', 'a stored order is not pending')
@@ -426,7 +426,7 @@ export class OrderTable extends Table {
     this.index.refresh(id)
   }
 
-  /** Returns up to `limit` orders that have this e-mail address, belong to no account, and are not erased. */
+  /** Returns up to `limit` orders that have this email address, belong to no account, and are not erased. */
   findGuestOrders(email: string, limit: number): OrderId[] {
     const sql = `SELECT id FROM order_contacts INDEXED BY order_contacts_by_email
       CROSS JOIN orders USING (log_index)

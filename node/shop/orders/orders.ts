@@ -276,7 +276,7 @@ export class OrderService {
     return found
   }
 
-  /** Loads the lines' variants in time slices, because pricing, pages and e-mails look up each synchronously. */
+  /** Loads the lines' variants in time slices, because pricing, pages and emails look up each synchronously. */
   #preload(lines: Lines): Promise<void> {
     return this.#context.shop.products.preloadInSlices(lines, this.#context.clock)
   }

@@ -6,7 +6,7 @@ import type { OrderRows } from './orders-table.ts'
 /**
  * Returns on what grounds `requester` may see and cancel an order, or null if they may not.
  * - `session`: the requester placed the order, perhaps as a guest who then logged in.
- * - `email`: the order belongs to no account, and has the requester's verified e-mail address. Anybody could
+ * - `email`: the order belongs to no account, and has the requester's verified email address. Anybody could
  *   have typed that address, so the order must not be used to prefill a form, or be offered for payment.
  */
 export function findAccess(

@@ -61,11 +61,11 @@ export const orderPageQuerySchema = z.object({
   /** The orders that the user has placed. */
   user: userIdSchema.optional(),
   /**
-   * With `user`: also include the orders that have the account's verified e-mail address, whoever placed
+   * With `user`: also include the orders that have the account's verified email address, whoever placed
    * them.
    */
   includesMatchedByEmail: z.literal(true).optional(),
-  /** The whole e-mail address of the contact, ignoring case. */
+  /** The whole email address of the contact, ignoring case. */
   email: text().max(254).optional(),
   status: orderStatusSchema.optional(),
   payment: orderPaymentSchema.optional(),

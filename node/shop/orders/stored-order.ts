@@ -65,7 +65,7 @@ export const periodSql = `SELECT log_index FROM orders INDEXED BY orders_by_crea
   WHERE ${createdAt} >= ? AND ${createdAt} < ?`
 
 /**
- * A SQL fragment for a contact's lowercase e-mail address, to be followed by `= ?`. It repeats the conditions
+ * A SQL fragment for a contact's lowercase email address, to be followed by `= ?`. It repeats the conditions
  * of the partial index `order_contacts_by_email`, so that SQLite can use that index.
  */
 export const contactEmail = `is_erasure_pending IS NULL AND lower(contact ->> '$.email') > ''

@@ -52,7 +52,7 @@ function moveDeadline(
 
 /**
  * Changes an order's payment method for its shopper, and does nothing if the order has that method. Unlike
- * after a change by staff, the order still counts toward the limits on unpaid orders and on their e-mails.
+ * after a change by staff, the order still counts toward the limits on unpaid orders and on their emails.
  */
 export const chooseMethod = command('payment.choose-method', {
   level: 4,

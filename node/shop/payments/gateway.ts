@@ -124,7 +124,7 @@ export type GatewaySession = {
   readonly payment: string | null
   /**
    * Who a `processing` session waits for. The default is `provider`. A `failed` session has `provider` if the
-   * shopper had done their part, as with a debit. The shopper then gets an e-mail and a new deadline.
+   * shopper had done their part, as with a debit. The shopper then gets an email and a new deadline.
    */
   readonly turn?: Turn
   /** The provider's reason why it is `processing` or `failed`. Staff see it. */

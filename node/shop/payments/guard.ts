@@ -245,7 +245,7 @@ export class GuardedGateway {
     }
   }
 
-  /** Removes secrets, e-mail addresses and URLs with a token from a provider's message, and shortens it. */
+  /** Removes secrets, email addresses and URLs with a token from a provider's message, and shortens it. */
   #redact(message: string): string {
     const words = Object.values(this.secrets).flatMap((secret) => secret.split(/[\s=]+/))
     return truncate(

@@ -51,7 +51,7 @@ export type CheckoutPage = Pick<
   readonly addressChangeIndex?: number | undefined
   /**
    * True if the visitor may see only the order's public view, for example after finding it by its number and
-   * e-mail address.
+   * email address.
    */
   readonly isPublic?: boolean
 }

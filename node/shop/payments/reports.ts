@@ -69,7 +69,7 @@ function mayBeDuplicate(order: OrderRecord, entry: HistoryEntry): boolean {
  *
  * After a restore, the shop reads the provider's events again, and may find some that were already handled in
  * the lost data. During that time, a reported entry puts an order from before the restore back into review,
- * even if staff have released it. That way no e-mail or document is sent twice.
+ * even if staff have released it. That way no email or document is sent twice.
  */
 export function appendReport(
   tables: PaymentRows,

@@ -49,7 +49,7 @@ const changeSchema = z
     details: jsonSchema.optional(),
     products: z.array(text()).optional(),
     /**
-     * For a personal record: the e-mail address of the person that it belongs to, normalized by
+     * For a personal record: the email address of the person that it belongs to, normalized by
      * `toComparableEmail`.
      */
     owner: text().min(1).max(1_000).optional(),

@@ -36,7 +36,7 @@ export type Codec<Value> = {
   readonly plural?: string
   readonly urlPrefix?: string | undefined
   /**
-   * Returns the e-mail address of the person that the record belongs to. If this is set, erasing that
+   * Returns the email address of the person that the record belongs to. If this is set, erasing that
    * person's data also deletes the record.
    */
   getOwner?(this: void, value: Value): string

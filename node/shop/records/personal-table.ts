@@ -27,7 +27,7 @@ const select = `SELECT personal_records.id, kind, records.id AS recordId,
   FROM personal_records CROSS JOIN records USING (kind, slot)`
 
 /**
- * The table `personal_records`, which maps an e-mail address to the rows of `records` that belong to that
+ * The table `personal_records`, which maps an email address to the rows of `records` that belong to that
  * person. An erasure can therefore find a record even if the extension that declared its kind has been
  * removed.
  *

@@ -136,7 +136,7 @@ export class RecordService {
   }
 
   /**
-   * Returns the next page of the personal records, of all kinds, that belong to an e-mail address. The
+   * Returns the next page of the personal records, of all kinds, that belong to an email address. The
    * address is normalized first. See `PersonalTable`.
    *
    * @throws `no-primary`

@@ -1,4 +1,4 @@
-/** Tests the checkers of payments and e-mail: correct records pass, and each kind of error is reported. */
+/** Tests the checkers of payments and email: correct records pass, and each kind of error is reported. */
 
 import { expect, test } from 'vitest'
 import { History, type HistoryLine } from '#test/chaos/history.ts'
@@ -66,7 +66,7 @@ function replace(old: LedgerEntry, ...entries: LedgerEntry[]): Partial<PaymentRe
   return { entries: books.entries.flatMap((one) => (one === old ? entries : [one])) }
 }
 
-test('correct payment records pass the check, even if a confirmation e-mail arrives twice', () => {
+test('correct payment records pass the check, even if a confirmation email arrives twice', () => {
   expect(check({})).toEqual([])
 })
 
@@ -115,11 +115,11 @@ test.each([
   ['order 2 of b@chaos.test was confirmed to a@chaos.test', [first, { ...second, to: first.to }]],
   ['order 3 was confirmed, and is not placed', [first, second, { ...first, number: '3', messageId: '<3>' }]],
   ['several orders share the Message-ID <1>', [first, { ...second, messageId: '<1>' }]],
-])('the e-mail checker reports "P22: %s"', (text, confirmations) => {
+])('the email checker reports "P22: %s"', (text, confirmations) => {
   expect(check({}, { confirmations })).toEqual([`P22: ${text}`])
 })
 
-test('a run has tested too little without a payment, a refund and a confirmation e-mail, and a long run also needs every fault of the providers', () => {
+test('a run has tested too little without a payment, a refund and a confirmation email, and a long run also needs every fault of the providers', () => {
   const findNew = (history: History): string[] =>
     findShortfalls(history).filter((text) => !findShortfalls(createHistory({}, {})).includes(text))
   expect(findNew(createHistory({ payments: [], refunds: [] }, { confirmations: [] }, 0.2))).toEqual([

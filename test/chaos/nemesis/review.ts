@@ -19,7 +19,7 @@ export type BackedUpOrders = {
   readonly paidLater: PlacedOrder
 }
 
-/** Runs the scenario on a restored host, which sends its e-mail to `smtp`. */
+/** Runs the scenario on a restored host, which sends its email to `smtp`. */
 export async function performReview(
   cluster: ChaosCluster,
   host: Host,
@@ -51,7 +51,7 @@ export async function performReview(
     kind: 'restore with open orders',
     observations: [
       { what: 'the older orders that expired', actual: expired.map(({ number }) => number), expected: [] },
-      { what: 'the e-mails about older orders', actual: mailed, expected: [] },
+      { what: 'the emails about older orders', actual: mailed, expected: [] },
       { what: 'the invoices for a payment of an older order', actual: invoiced, expected: [] },
       {
         what: 'the days of a deadline and an invoice after the release',

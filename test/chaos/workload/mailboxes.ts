@@ -1,5 +1,5 @@
 /**
- * The customers' e-mail, through an SMTP server that fails every third message, and keeps deferring some
+ * The customers' email, through an SMTP server that fails every third message, and keeps deferring some
  * addresses.
  */
 
@@ -19,7 +19,7 @@ const confirmationSubject = /^Subject: Order (\S+) confirmed\r$/m
  * quarter of the customers.
  *
  * The server never defers the address with which Souk probes it. Otherwise Souk would conclude that the server
- * refuses everybody, and would retry only one e-mail at a time, with up to 200 seconds between them.
+ * refuses everybody, and would retry only one email at a time, with up to 200 seconds between them.
  */
 function isDeferred(address: string): boolean {
   return address !== controlAddress && crc32(address) % 4 === 0
@@ -47,10 +47,10 @@ export class Mailboxes {
     return { SOUK_SMTP_URL: `smtp://${host}:${server.port}?tls=off` }
   }
 
-  /** Sets the sender, and waits until e-mail is on. Call it before any order is placed. */
+  /** Sets the sender, and waits until email is on. Call it before any order is placed. */
   async open(): Promise<void> {
     await this.#setSender('shop@chaos.test')
-    await until('e-mail is on', async () => {
+    await until('email is on', async () => {
       const status = await this.#cluster.administer('/api/admin/mail', { method: 'GET' })
       return (status.json as { enabled: boolean }).enabled ? null : 'it is off'
     })
@@ -67,7 +67,7 @@ export class Mailboxes {
     })
   }
 
-  /** Ends the failures, because each one doubles the wait for an e-mail. */
+  /** Ends the failures, because each one doubles the wait for an email. */
   heal(): void {
     this.#server.failsEvery = 0
   }

@@ -14,7 +14,7 @@ async function register(app: TestNode, email: string): Promise<string> {
   return String((await fetchFrom(app, '/api/accounts', { json: { email, password } })).json['token'])
 }
 
-test('orders and accounts are grouped into one customer per e-mail address, ignoring case, with the sums of their orders', async () => {
+test('orders and accounts are grouped into one customer per email address, ignoring case, with the sums of their orders', async () => {
   const app = await mailingShop()
   await register(app, 'new@example.org')
   await register(app, contact.email)
@@ -50,7 +50,7 @@ test('orders and accounts are grouped into one customer per e-mail address, igno
   expect((await call(app, `orders?email=${contact.email}`)).json['items']).toHaveLength(3)
 })
 
-test('searching for a complete e-mail address finds only that customer, and not addresses that contain it', async () => {
+test('searching for a complete email address finds only that customer, and not addresses that contain it', async () => {
   const app = await mailingShop()
   for (const email of ['bob@example.org', 'jimbob@example.org']) await orderAs(app, email)
   const find = async (q: string) => (await call(app, `customers?q=${q}`)).json['items']
@@ -93,7 +93,7 @@ test('a staff note is stored once despite a retry, is visible only to staff, and
   expect(app.host.stores.shop.notes.list(id)).toEqual([])
 })
 
-test('when an order’s e-mail address is corrected, notes about the customer move to another order with the old address, if there is one', async () => {
+test('when an order’s email address is corrected, notes about the customer move to another order with the old address, if there is one', async () => {
   const app = await mailingShop()
   const ids = [await orderAs(app, contact.email), await orderAs(app, contact.email)] as const
   await call(app, `customers/${ids[1]}/notes`, { json: { text: 'Prefers the phone' } })
@@ -107,7 +107,7 @@ test('when an order’s e-mail address is corrected, notes about the customer mo
   }
 })
 
-describe('verifying an account’s e-mail address', () => {
+describe('verifying an account’s email address', () => {
   const listOrders = async (app: TestNode, token: string) =>
     (await fetchFrom(app, '/api/orders', { token })).json['items']!.map((item) => item['id'])
 
@@ -123,7 +123,7 @@ describe('verifying an account’s e-mail address', () => {
     expect(text).toContain(`/login?next=${encodeURIComponent('/verify-email?link=')}`)
   })
 
-  test('an account can see the guest orders placed with its e-mail address only while that address is verified', async () => {
+  test('an account can see the guest orders placed with its email address only while that address is verified', async () => {
     const app = await mailingShop()
     const id = await orderAs(app, 'ADA@example.org')
     const foreign = await orderAs(app, 'bob@example.org')
@@ -152,7 +152,7 @@ describe('verifying an account’s e-mail address', () => {
   })
 
   test.each([true, false])(
-    'deleting an account erases the guest orders with its e-mail address only if the address is verified (verified: %s)',
+    'deleting an account erases the guest orders with its email address only if the address is verified (verified: %s)',
     async (isVerified) => {
       const app = await mailingShop()
       const id = await orderAs(app, contact.email)

@@ -1,4 +1,4 @@
-/** Anybody can type any e-mail address. What they enter with it never becomes its owner's. */
+/** Anybody can type any email address. What they enter with it never becomes its owner's. */
 
 import { describe, expect, test, vi } from 'vitest'
 import { resetPassword } from '#node/shop/accounts/commands.ts'
@@ -69,7 +69,7 @@ async function readAsStaff(app: TestNode, id: string): Promise<string> {
   return [page, form.text, text, (await clerk.get('/admin/customers')).text].join()
 }
 
-describe('a guest order that a stranger placed with a customer’s e-mail address', () => {
+describe('a guest order that a stranger placed with a customer’s email address', () => {
   test('is shown to the customer’s verified account with a warning, and its address never prefills a form', async () => {
     const app = await mailingShop()
     const ada = await register(app, { name: 'Ada' })
@@ -110,7 +110,7 @@ describe('a guest order that a stranger placed with a customer’s e-mail addres
   )
 })
 
-test('staff don’t see the name or address of a stranger who registered an account with a paying guest’s e-mail address', async () => {
+test('staff don’t see the name or address of a stranger who registered an account with a paying guest’s email address', async () => {
   const app = await mailingShop()
   const { user } = await register(app, { name: 'Mallory' })
   await app.node.addresses.save(user, { ...hisAddress, id: 'a' })
@@ -118,7 +118,7 @@ test('staff don’t see the name or address of a stranger who registered an acco
   expect(await readAsStaff(app, user)).not.toContain('Mallory')
 })
 
-describe('proving ownership of an account’s e-mail address', () => {
+describe('proving ownership of an account’s email address', () => {
   test.for(['registered', 'changed'])(
     'a password reset removes the data and sessions of a stranger who held the account with that address (how they got it: %s)',
     async (how) => {
@@ -187,7 +187,7 @@ describe('proving ownership of an account’s e-mail address', () => {
     },
   )
 
-  test('a password reset link that was sent to the account’s previous e-mail address is rejected', async () => {
+  test('a password reset link that was sent to the account’s previous email address is rejected', async () => {
     const app = await mailingShop()
     const { user } = await register(app, { email: 'mallory@example.org' })
     await app.node.users.changeEmail(user, { email, password })

@@ -1,4 +1,4 @@
-/** Customers whose orders have no e-mail address. */
+/** Customers whose orders have no email address. */
 
 import { expect, test } from 'vitest'
 import { ordersPerCommandMax } from '#node/shop/erasure/erasure.ts'
@@ -29,7 +29,7 @@ async function list(app: TestNode, query = '') {
 
 const readName = async (app: TestNode, id: OrderId) => (await app.node.orders.get(id)).order.contact?.name
 
-test('orders without an e-mail address are one customer if their name and address are the same', async () => {
+test('orders without an email address are one customer if their name and address are the same', async () => {
   const { app } = await stockedShop()
   const first = await create(app, erna)
   await create(app, { ...erna, address: '2 Side Street' })
@@ -68,7 +68,7 @@ test('an erasure by an order’s number names what is unpaid, and reaches all or
   expect(await list(app)).toMatchObject([{ id: other }])
 })
 
-test('an erasure by an order that has an e-mail address erases everything with that address', async () => {
+test('an erasure by an order that has an email address erases everything with that address', async () => {
   const { app } = await stockedShop()
   const email = 'erna@example.org'
   const order = await create(app, { ...erna, email })

@@ -1,4 +1,4 @@
-/** What pages, e-mails and the export say is due, how an order was paid, and where its refunds go. */
+/** What pages, emails and the export say is due, how an order was paid, and where its refunds go. */
 
 import { parse } from 'csv-parse/sync'
 import { describe, expect, test, vi } from 'vitest'
@@ -60,7 +60,7 @@ async function buy(byCard: number, paymentMethod: string) {
   return { app, id, path, card, cardName, shopper, checkout, read, staff, transfer, payOnline, readMethods }
 }
 
-/** Returns the words of the latest e-mail that is more than an invoice. */
+/** Returns the words of the latest email that is more than an invoice. */
 async function readLastMail(app: TestNode): Promise<string> {
   const mails = await readMails(app)
   return mails.findLast(({ subject }) => !subject.startsWith('Invoice'))!.text.replaceAll(/:?\s+/g, ' ')
@@ -206,7 +206,7 @@ describe('where a refund goes', () => {
       `We’ve refunded €80.00 for order S-000001. ${parts} It can take up to 10 days for €70.00`,
     )
     expect(await read()).toContain(`${account}: €70.00 ${cardName}: €10.00`)
-    // The e-mail about the credit may be sent only now, when a refund would be divided differently.
+    // The email about the credit may be sent only now, when a refund would be divided differently.
     const late = (await readMails(app)).find(({ text }) => text.includes('You will receive a refund'))!
     expect(late.text).not.toContain(account)
   })

@@ -73,7 +73,7 @@ export async function startCardShop(options: ShopOptions = {}) {
   return shop
 }
 
-/** Gives the shop a mail server, and returns the e-mails that it gets. */
+/** Gives the shop a mail server, and returns the emails that it gets. */
 export async function switchMailOn({ app, cluster }: TestShop) {
   cluster.network.hasSmtp = () => true
   await expect.poll(() => app.node.mail.isConfigured()).toBe(true)

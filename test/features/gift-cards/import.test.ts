@@ -58,7 +58,7 @@ async function start() {
   }
 }
 
-test('open cards keep their codes or get new ones by e-mail, and a repeated import adds nothing', async () => {
+test('open cards keep their codes or get new ones by email, and a repeated import adds nothing', async () => {
   const shop = await start()
   const { app, load } = shop
   const file = [

@@ -106,7 +106,7 @@ describe('buying', () => {
     expect(text).not.toContain('Enter this code')
   })
 
-  test('the admin’s preview of a card’s e-mail hides the code', async () => {
+  test('the admin’s preview of a card’s email hides the code', async () => {
     const { app } = await startCardShop()
     const { code } = await issue(app, 5_000, { email: 'bo@example.org' })
     const { events } = await app.node.feed.read({ after: null, types: ['gift-card'], limit: 1 })
@@ -228,7 +228,7 @@ describe('paying', () => {
     expect(placed.json).toMatchObject({ status: 409, type: '/problems/gift-card-changed' })
   })
 
-  test('a card that pays a part does not let the e-mail repeat what the shopper typed', async () => {
+  test('a card that pays a part does not let the email repeat what the shopper typed', async () => {
     const { app } = await startCardShop()
     await order(app, { BOOK: 1 }, [(await issue(app, 1)).code], { note: 'Cheap pills' })
     const [mail] = await readMails(app)

@@ -72,7 +72,7 @@ test('an imported customer note has a negative id, is listed as the oldest note,
   expect((await findCustomer(app, ada.email))?.notes).toMatchObject([{ text: 'Called.' }])
 })
 
-test('an imported customer can log in only after a password reset by e-mail, and a second import leaves the account unchanged', async () => {
+test('an imported customer can log in only after a password reset by email, and a second import leaves the account unchanged', async () => {
   const { app, load } = await startImportingShop()
   await fetchFrom(app, '/api/accounts', { json: { ...ada, email: 'bo@example.org' } })
   await load(file)

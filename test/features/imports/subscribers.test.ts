@@ -262,7 +262,7 @@ test('the consent wording and a valid confirmation time are stored, and an inval
   })
 })
 
-test('an import sends no e-mail', async () => {
+test('an import sends no email', async () => {
   const app = await mailingShop()
   const request = { body: toFile(['a@']), type: 'text/csv', headers: asAdmin }
   await fetchFrom(app, '/api/admin/import?consent=agreed&wording=Form', request)

@@ -22,7 +22,7 @@ async function keepInvoicesInShopLanguage({ node }: TestNode): Promise<void> {
   await node.settings.update(languagesSetting, (old) => ({ ...old, invoiceLanguage: 'shop' as const }))
 }
 
-test('a French order that is placed while the primary is killed, and edited and refunded by German staff, has only French e-mails and PDFs', async () => {
+test('a French order that is placed while the primary is killed, and edited and refunded by German staff, has only French emails and PDFs', async () => {
   const { cluster, apps } = await startShop({ nodes: 3 })
   await cluster.waitForVoters()
   const primary = cluster.primary!
@@ -161,7 +161,7 @@ describe('an order’s pages', () => {
     expect((await fetchFrom(app, `/orders/${id}`, { token })).text).toContain('Chemise en lin – Petite')
   })
 
-  test('open from the link in a sent e-mail after the language was removed', async () => {
+  test('open from the link in a sent email after the language was removed', async () => {
     const { app } = await startShop()
     await buy(app)
     const [path] = /\/fr\/orders\/\S+/.exec((await readMails(app))[0]!.text)!
@@ -187,7 +187,7 @@ describe('an order’s pages', () => {
   })
 })
 
-test('the merchant’s e-mail and the admin have the titles in the shop’s language', async () => {
+test('the merchant’s email and the admin have the titles in the shop’s language', async () => {
   const { app } = await startShop()
   const { id } = await buy(app)
   const admin = await AdminClient.at(app)
@@ -234,7 +234,7 @@ describe('an order’s documents', () => {
     expect(xml).not.toContain('Linen Shirt')
   })
 
-  test('stay in the shop’s language if the merchant wants that, while their e-mail is French', async () => {
+  test('stay in the shop’s language if the merchant wants that, while their email is French', async () => {
     const { app } = await startShop()
     await keepInvoicesInShopLanguage(app)
     await pay(app, (await buy(app)).id)

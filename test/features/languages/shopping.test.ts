@@ -1,4 +1,4 @@
-/** What a shopper causes outside of an order: e-mails, redirects, API requests and the texts of extensions. */
+/** What a shopper causes outside of an order: emails, redirects, API requests and the texts of extensions. */
 
 import { expect, test } from 'vitest'
 import gift from '#examples/extensions/gift.ts'
@@ -21,14 +21,14 @@ import { startTranslatedShop } from './translated-shop.ts'
 const { email } = ada
 const french = getBuiltInMessages('fr')
 
-/** Returns the language of the newest e-mail, and the paths of its links. */
+/** Returns the language of the newest email, and the paths of its links. */
 async function readLastMail(app: TestNode) {
   const { html, text } = (await readMails(app)).at(-1)!
   const paths = [...text.matchAll(/https:\/\/shop\.example(\/[^\s?]*)/g)].map(([, path]) => path!)
   return { language: /<html[^>]* lang="(\w+)"/.exec(html)?.[1], paths, text }
 }
 
-test('an e-mail about an account has the language of the page on which it was requested', async () => {
+test('an email about an account has the language of the page on which it was requested', async () => {
   const app = await startTranslatedShop()
   const shopper = new Shopper(app)
   await shopper.post('/fr/register', { email, password })

@@ -33,7 +33,7 @@ describe('an order keeps the words with which it was sold', () => {
     return bought
   }
 
-  test('on its pages, in its e-mails and documents, and in the API', async () => {
+  test('on its pages, in its emails and documents, and in the API', async () => {
     const { app } = await startShop()
     const { id, token } = await buy(app)
     await retranslate(app)
@@ -147,7 +147,7 @@ describe('an order keeps the words with which it was sold', () => {
     })
   })
 
-  test('including the pickup instructions on its page and in its e-mails', async () => {
+  test('including the pickup instructions on its page and in its emails', async () => {
     const { app } = await startShop()
     const pickup = { instructions: 'Ring twice' }
     await configure(app.node, { shippingRates: [shippingRate('Standard', 0, { pickup })] })

@@ -9,7 +9,7 @@ import { contact, mailingShop, readMails } from '#test/http/shop/mail/mailbox.ts
 import { asCustomer, buy, offerReturns, one, refund, start, units, variantOf } from './return-shop.ts'
 
 describe('closing a return', () => {
-  test('tells the customer once, on the page and by e-mail, that nothing was refunded', async () => {
+  test('tells the customer once, on the page and by email, that nothing was refunded', async () => {
     const { app, id, token, ask, read } = await start()
     const path = `/admin/returns/${String((await ask([one])).json['id'])}`
     const clerk = await AdminClient.at(app)

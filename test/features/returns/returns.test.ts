@@ -394,7 +394,7 @@ describe('staff', () => {
     expect(mails.filter(({ text }) => text.includes('They were worn'))).toMatchObject([
       { to: contact.email, subject: 'Return declined: S-000001' },
     ])
-    expect(mails.at(-2)!.subject, 'the earlier e-mail, as the admin shows it').toBe(
+    expect(mails.at(-2)!.subject, 'the earlier email, as the admin shows it').toBe(
       'Return requested: S-000001',
     )
     const { events } = await app.node.feed.read({ after: null, types: ['withdrawal'], limit: 10 })
@@ -421,7 +421,7 @@ describe('staff', () => {
   })
 })
 
-test('a guest asks through the link in an e-mail, and gets the address and the slip in the order’s language', async () => {
+test('a guest asks through the link in an email, and gets the address and the slip in the order’s language', async () => {
   const app = await mailingShop()
   await offerReturns(app)
   await setLanguages(app, { fr: true })

@@ -14,7 +14,7 @@ const confirmed = { ...statement, key: 'k', step: 'confirm' }
 const listAll = async (app: TestNode) =>
   (await fetchFrom(app, '/api/admin/withdrawals', { headers: asAdmin })).json['items']!
 
-/** Returns the address and the body of the e-mail that a page drafts. */
+/** Returns the address and the body of the email that a page drafts. */
 function readDraft(page: string): [to: string, body: string | null] {
   const url = new URL(/href="(mailto:[^"]*\?[^"]*)"/.exec(page)![1]!.replaceAll('&amp;', '&'))
   return [url.pathname, url.searchParams.get('body')]
@@ -41,7 +41,7 @@ test('the order number is extracted from the text that a consumer typed', async 
   }
 })
 
-test('if the cluster has no primary, the withdrawal page offers a prefilled e-mail to the merchant instead', async () => {
+test('if the cluster has no primary, the withdrawal page offers a prefilled email to the merchant instead', async () => {
   const { app, apps } = await startShop({ nodes: 3 })
   await app.node.settings.write(mailSetting, { senderAddress: null, merchantAddress: 'shop@example.org' }, 0)
   for (const { host } of apps.slice(1)) host.kill()
@@ -100,7 +100,7 @@ test.each([
   ['conflict', 'can’t record your withdrawal'],
   ['outcome-unknown', 'may not have reached us'],
 ] as const)(
-  'if a withdrawal fails with %s, the page keeps the typed text and the idempotency key, and suggests an e-mail or a letter',
+  'if a withdrawal fails with %s, the page keeps the typed text and the idempotency key, and suggests an email or a letter',
   async (code, text) => {
     const { app } = await startShop()
     await configure(app)

@@ -1,4 +1,4 @@
-/** What pages and e-mails say about a gift that has not shipped when its order ends. */
+/** What pages and emails say about a gift that has not shipped when its order ends. */
 
 import { expect, test } from 'vitest'
 import { putCode } from '#test/fixtures/checkout.ts'

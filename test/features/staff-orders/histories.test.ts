@@ -47,7 +47,7 @@ function readExported(rows: readonly Row[], { id }: OrderRecord) {
   return { total: read('Total'), credited: read('Credited') }
 }
 
-test('after random changes to orders, the amounts on their pages, e-mails and exports add up, and none is undefined or NaN', async () => {
+test('after random changes to orders, the amounts on their pages, emails and exports add up, and none is undefined or NaN', async () => {
   const app = await mailingShop()
   const { catalog, orders, staffOrders, feed } = app.node
   const admin = await AdminClient.at(app)

@@ -1,4 +1,4 @@
-/** Each action of staff sends the customer one e-mail, with the documents that the action has issued. */
+/** Each action of staff sends the customer one email, with the documents that the action has issued. */
 
 import { randomUUID } from 'node:crypto'
 import { expect, test } from 'vitest'
@@ -19,7 +19,7 @@ async function startWithOrder() {
     quantity,
   })
   let readCount = 1
-  /** Returns the e-mails since the last call, each as its subject followed by the names of its documents. */
+  /** Returns the emails since the last call, each as its subject followed by the names of its documents. */
   const readNew = async (): Promise<string[][]> => {
     const mails = (await readMails(app)).slice(readCount)
     readCount += mails.length
@@ -50,7 +50,7 @@ const subject = (text: string): unknown => expect.stringContaining(text)
 const invoice = subject('INV-')
 const creditNote = subject('CN-')
 
-test('an order with an edit, an exchange and a refund sends one e-mail for each change, with every document once', async () => {
+test('an order with an edit, an exchange and a refund sends one email for each change, with every document once', async () => {
   const { app, readNew, change, addLamp, exchangeShirt, invoices } = await startWithOrder()
   await change('paid')
   expect(new Set(await readNew())).toEqual(new Set([[subject('ayment')], [subject('Invoice'), invoice]]))
@@ -72,7 +72,7 @@ test('an order with an edit, an exchange and a refund sends one e-mail for each 
   for (const { number } of items) expect(attached).toContainEqual(subject(number))
 })
 
-test('undoing an exchange sends one e-mail, which describes both orders', async () => {
+test('undoing an exchange sends one email, which describes both orders', async () => {
   const { app, readNew, change, exchangeShirt } = await startWithOrder()
   await change('paid')
   await change('shipped')
@@ -85,7 +85,7 @@ test('undoing an exchange sends one e-mail, which describes both orders', async 
   expect(text).toContain('they are part of this order again')
 })
 
-test('canceling, reopening and refunding a paid order send one e-mail each', async () => {
+test('canceling, reopening and refunding a paid order send one email each', async () => {
   const { readNew, change } = await startWithOrder()
   await change('paid')
   await readNew()
@@ -99,7 +99,7 @@ test('canceling, reopening and refunding a paid order send one e-mail each', asy
   ])
 })
 
-test('the documents of an action are sent even if the action has no e-mail of its own', async () => {
+test('the documents of an action are sent even if the action has no email of its own', async () => {
   const { readNew, change } = await startWithOrder()
   await change('paid')
   await change('shipped')

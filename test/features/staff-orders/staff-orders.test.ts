@@ -1,4 +1,4 @@
-/** The endpoints, forms and e-mails of orders that staff create, edit and exchange. */
+/** The endpoints, forms and emails of orders that staff create, edit and exchange. */
 
 import { parse } from 'csv-parse/sync'
 import { expect, test } from 'vitest'
@@ -27,7 +27,7 @@ test('an edit can refer to an order’s line by SKU even after its product was d
   expect(edited.json).toMatchObject({ total: usd(4_900) })
 })
 
-test('the API creates, edits and exchanges an order, and the customer gets one e-mail for each step', async () => {
+test('the API creates, edits and exchanges an order, and the customer gets one email for each step', async () => {
   const app = await mailingShop()
   await configure(app.node)
   const body = { lines: [{ sku: 'LAMP', quantity: 1, unitPrice: usd(4_000) }], contact }
@@ -238,7 +238,7 @@ test('staff can use the admin’s forms to change an item’s size and custom te
   expect(reopening[0]).not.toContain('Please pay')
 })
 
-test('the e-mails about a credit, an exchange and its later changes tell the customer what is due or refunded, and why', async () => {
+test('the emails about a credit, an exchange and its later changes tell the customer what is due or refunded, and why', async () => {
   const app = await mailingShop()
   const { catalog, orders, staffOrders } = app.node
   const variant = catalog.variantsBySku('LAMP' as Sku, 1)[0]!.id

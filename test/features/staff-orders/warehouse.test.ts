@@ -33,7 +33,7 @@ async function orderLamps() {
   return { app, id, variant, path: `/admin/orders/${id}`, clerk: await AdminClient.at(app) }
 }
 
-test('the slip, the carrier’s file, the API, the order’s page and the e-mails name what a second parcel collects', async () => {
+test('the slip, the carrier’s file, the API, the order’s page and the emails name what a second parcel collects', async () => {
   const { app, id, path, clerk } = await orderLamps()
   const { headers } = await call(app, `/${id}/shipments`, { reference: 'a', lines: oneLamp })
   const edit = { lines: [{ sku: 'LAMP', quantity: 3 }] }

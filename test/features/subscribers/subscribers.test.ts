@@ -25,7 +25,7 @@ async function setUp(): Promise<TestNode> {
   return app
 }
 
-test('cached pages show the sign-up form only while the mailing list is enabled and e-mail is set up', async () => {
+test('cached pages show the sign-up form only while the mailing list is enabled and email is set up', async () => {
   const app = await mailingShop()
   const isOffered = async () => (await fetchFrom(app, '/')).text.includes('action="/subscribe"')
   await switchListOn(app)

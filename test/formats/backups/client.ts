@@ -44,12 +44,12 @@ export function importCsv(body: string, query = ''): Promise<Json> {
 }
 
 /**
- * Waits until the shop has sent its e-mails. Call it before the shop closes, because a simulated node can't
- * interrupt the rendering of an e-mail, which would then read the closed database.
+ * Waits until the shop has sent its emails. Call it before the shop closes, because a simulated node can't
+ * interrupt the rendering of an email, which would then read the closed database.
  */
 export async function finishMail(): Promise<void> {
   await shop.skip(5_000)
-  await until('the e-mails are sent', async () => {
+  await until('the emails are sent', async () => {
     const queues: readonly Json[] = (await call('GET admin/mail'))['queues']!
     return queues.every(({ waiting }) => Number(waiting) === 0)
   })

@@ -58,7 +58,7 @@ function setUpClub(souk: Souk): void {
 
 /**
  * `guides` keeps records with every type of field, and handles an event. `club`, from 1.0.0-rc.3 on, has
- * fields, a quote hook, personal records and e-mail. From 1.0.0-rc.4 on, `club` also declares a text.
+ * fields, a quote hook, personal records and email. From 1.0.0-rc.4 on, `club` also declares a text.
  */
 export const extensions: readonly Extension[] = [
   { apiVersion: 1, name: 'guides', setup },

@@ -55,7 +55,7 @@ export async function addLanguages(): Promise<void> {
     privateReads.push({ route: `GET /api/${path}`, token: '' })
 }
 
-/** Stores the language with an order, its documents, a withdrawal, a verification, a subscriber and an e-mail. */
+/** Stores the language with an order, its documents, a withdrawal, a verification, a subscriber and an email. */
 export async function sellInFrench(): Promise<void> {
   const email = 'zoe@example.org'
   const visitor = { token: (await guest(shop.app)).token }

@@ -1,4 +1,4 @@
-/** The events, e-mails and problem fields that features declare. */
+/** The events, emails and problem fields that features declare. */
 
 import { expect, test } from 'vitest'
 import { z } from 'zod'
@@ -21,7 +21,7 @@ test('the features declare exactly the event types that the modules emit', () =>
   expect(featureParts.events.types).toEqual([...new Set(eventTypes)])
 })
 
-test('the node does not start if a feature declares an e-mail for an unknown event type', () => {
+test('the node does not start if a feature declares an email for an unknown event type', () => {
   const mails = [{ on: 'order.payed', to: 'customer', draft }] as const
   expect(() => add({ mails })).toThrow('there is an event order.payed')
 })
@@ -32,13 +32,13 @@ test.each<[string, Partial<Feature>]>([
     'event field order',
     { events: { subject: 'gift', fields: { order: z.int().optional() }, serialize: () => ({}) } },
   ],
-  ['e-mail about order.paid for the customer', { mails: [{ on: 'order.paid', to: 'customer', draft }] }],
+  ['email about order.paid for the customer', { mails: [{ on: 'order.paid', to: 'customer', draft }] }],
   ['problem field cart', { problemFields: { cart: z.int().optional() } }],
 ])('the node does not start if two features declare the same %s', (what, parts) => {
   expect(() => add(parts)).toThrow(`the ${what} is declared only once`)
 })
 
-test('declaring an e-mail for an event subscribes only its own audience (customer or merchant) to that event', () => {
+test('declaring an email for an event subscribes only its own audience (customer or merchant) to that event', () => {
   const { customer, merchant } = featureParts.mailedEvents
   const { mailedEvents } = add({ mails: [{ on: 'stock.sold-out', to: 'merchant', draft }] })
   expect(mailedEvents).toEqual({ customer, merchant: [...merchant, 'stock.sold-out'] })

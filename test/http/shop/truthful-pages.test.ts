@@ -26,7 +26,7 @@ test('an erased order offers neither tracking nor an invoice, but one that never
   expect(await listOffers(anonymous.id)).toEqual(['Edit tracking', 'Issue invoice'])
 })
 
-test('the form for a new order promises an e-mail only once it has an address', async () => {
+test('the form for a new order promises an email only once it has an address', async () => {
   const app = await mailingShop()
   const clerk = await AdminClient.at(app)
   vi.spyOn(app.node.mail, 'isConfigured').mockReturnValue(true)

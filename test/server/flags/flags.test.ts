@@ -51,7 +51,7 @@ describe('flags', () => {
     expect(nodeConfig.nodeUrl).toBe('http://10.0.0.1:9090')
   })
 
-  test('links in e-mails use the storefront address, not the admin address', () => {
+  test('links in emails use the storefront address, not the admin address', () => {
     const operators = [...needed, '--admin-http=10.0.0.1:9090', '--node-url=http://n1.internal:9090']
     expect(run(operators).shopUrl).toBe('http://127.0.0.1:8081')
     expect(run([...operators, '--http=0.0.0.0:80', '--p2p=n1.example:9081']).shopUrl).toBe(

@@ -1,4 +1,4 @@
-/** What a MIME parser finds in the e-mails that the SMTP client sends. */
+/** What a MIME parser finds in the emails that the SMTP client sends. */
 
 import { randomBytes } from 'node:crypto'
 import { Readable } from 'node:stream'
@@ -27,7 +27,7 @@ const mail: OutgoingMail = {
   messageId: '<1@example.org>',
 }
 
-/** Sends an e-mail to a real SMTP server, and parses what has arrived. */
+/** Sends an email to a real SMTP server, and parses what has arrived. */
 async function sendAndParse(outgoing: OutgoingMail) {
   const server = await new TestSmtpServer().listen()
   onTestFinished(async () => {
@@ -52,7 +52,7 @@ test.for([
   expect(parsed.raw.match(/(?<=Content-Transfer-Encoding: )\S+/g)).toEqual([encoding, encoding])
 })
 
-test('an inline image and a document arrive unchanged in every e-mail, also after the image was replaced', async () => {
+test('an inline image and a document arrive unchanged in every email, also after the image was replaced', async () => {
   for (const image of [logo, logo, { ...logo, content: randomBytes(100) }]) {
     const { attachments, raw } = await sendAndParse({ ...mail, attachments: [image, invoice] })
     expect(attachments).toMatchObject([
@@ -70,7 +70,7 @@ test('an inline image and a document arrive unchanged in every e-mail, also afte
   }
 })
 
-test('an inline image is encoded once for all e-mails', async () => {
+test('an inline image is encoded once for all emails', async () => {
   const [one, other] = [await toMessage(mail), await toMessage({ ...mail, to: 'bo@example.org' })]
   expect(one.attachments?.[0]?.raw).toBeInstanceOf(Buffer)
   expect(other.attachments?.[0]?.raw).toBe(one.attachments?.[0]?.raw)

@@ -92,7 +92,7 @@ test('the SMTP client reuses its connection, and opens a new one after the serve
   expect(server.mails.length).toBe(5)
 })
 
-test('the SMTP client opens a new connection after ten e-mails', async () => {
+test('the SMTP client opens a new connection after ten emails', async () => {
   const server = await start()
   const { send } = createSmtpClient(parse(server.url))
   for (let count = 0; count < 10; count += 1) await send(mail)

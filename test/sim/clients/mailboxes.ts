@@ -13,7 +13,7 @@ const merchantAddress = 'merchant@sim.test'
 const limits = { unverifiedPerAddressMax: mailLimitMax, unverifiedPerHourMax: mailLimitMax }
 
 /**
- * Returns whether the SMTP server defers this e-mail until the end of the run. It does so for a quarter of
+ * Returns whether the SMTP server defers this email until the end of the run. It does so for a quarter of
  * the orders.
  */
 function isDeferred(subject: string): boolean {
@@ -21,7 +21,7 @@ function isDeferred(subject: string): boolean {
 }
 
 /**
- * The shop's e-mails, through an SMTP server that fails every third time, has outages, and keeps deferring
+ * The shop's emails, through an SMTP server that fails every third time, has outages, and keeps deferring
  * some of them. Every order has its confirmation (P22).
  */
 export class Mailboxes {
@@ -35,7 +35,7 @@ export class Mailboxes {
     this.#random = random
   }
 
-  /** Gives all nodes the SMTP server, and sets the addresses. Returns false if e-mail does not start. */
+  /** Gives all nodes the SMTP server, and sets the addresses. Returns false if email does not start. */
   async switchOn(): Promise<boolean> {
     const { network } = this.#cluster
     network.hasSmtp = () => true
@@ -70,7 +70,7 @@ export class Mailboxes {
     mailServer.failsEvery = 0
   }
 
-  /** Returns the Message-IDs under which each e-mail has arrived. */
+  /** Returns the Message-IDs under which each email has arrived. */
   #messageIds(): Map<string, Set<string>> {
     const ids = new Map<string, Set<string>>()
     for (const { to, subject, messageId } of this.#cluster.network.mailServer.mails) {
@@ -80,7 +80,7 @@ export class Mailboxes {
     return ids
   }
 
-  /** Waits for these e-mails. */
+  /** Waits for these emails. */
   async #expect(names: readonly string[], limitMs: number): Promise<void> {
     const findMissing = (): string | undefined => {
       const ids = this.#messageIds()
@@ -88,8 +88,7 @@ export class Mailboxes {
     }
     for (let waitedMs = 0; findMissing() !== undefined && waitedMs < limitMs; waitedMs += setupPauseMs)
       await this.#cluster.runFor(setupPauseMs)
-    if (findMissing() !== undefined)
-      this.#cluster.violation(`P22: the e-mail ${findMissing()} was never sent`)
+    if (findMissing() !== undefined) this.#cluster.violation(`P22: the email ${findMissing()} was never sent`)
   }
 
   /**

@@ -45,7 +45,7 @@ export class PrivacyOfficer {
     )
   }
 
-  /** Returns the decided orders that have a contact. Each has a unique e-mail. */
+  /** Returns the decided orders that have a contact. Each has a unique email. */
   #decidedOrders(): { id: OrderId; email: string }[] {
     return this.#shoppers.flatMap(({ orders }) =>
       orders.all.flatMap(({ id, decided, request: { contact } }) =>

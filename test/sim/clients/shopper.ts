@@ -276,7 +276,7 @@ export class SimShopper {
     }
     request.giftCards = await this.#drawCards(quoted, choices)
     if (random.chance(0.3)) request.note = `for ${this.name}`
-    // Only accounts give an e-mail address: erasing a guest's order would also erase the guest.
+    // Only accounts give an email address: erasing a guest's order would also erase the guest.
     if (this.isAccount) request.contact = { ...choices.contact, email: `${request.key}@${this.name}.test` }
     // Sometimes the cart changes between the read and the order.
     if (random.chance(0.1)) await this.change(this.#anyAddition())

@@ -130,7 +130,7 @@ export class CopiedShop {
       await live.changeCatalog(replace('lamp', { variants: [variant('LAMP', 1_000)] }))
       const addresses = { senderAddress: 'shop@sim.test', merchantAddress: owner }
       await live.run(live.up[0]!.api.settings.update(mailSetting, () => addresses))
-      await live.poll('e-mail is on', () => live.up.every(({ api }) => api.mail.isConfigured()))
+      await live.poll('email is on', () => live.up.every(({ api }) => api.mail.isConfigured()))
       await this.trade()
       await story(this)
     } catch (error) {
@@ -249,7 +249,7 @@ export class CopiedShop {
     const order = await this.checkOut(cluster, cluster.up[0]!)
     if (order?.status !== 'pending')
       throw new Error(`an order during the hold is ${order?.status ?? 'refused'}`)
-    // A restart can repeat an e-mail under the same Message-ID, which mail programs show once.
+    // A restart can repeat an email under the same Message-ID, which mail programs show once.
     const sent = [...new Map(mails.slice(mailCount).map((mail) => [mail.messageId, mail.subject])).values()]
     if (sent.length > countSides(cluster) || sent.some((subject) => !subject.includes('on hold')))
       throw new Error(`a shop on hold has sent: ${sent.join('; ')}`)

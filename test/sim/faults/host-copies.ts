@@ -164,7 +164,7 @@ async function sellFromSnapshot(shop: CopiedShop): Promise<void> {
 }
 
 /**
- * The hosts reboot and sell after a snapshot with memory, which has an e-mail waiting, and then go back to
+ * The hosts reboot and sell after a snapshot with memory, which has an email waiting, and then go back to
  * it.
  */
 async function resumeFromMemory(shop: CopiedShop): Promise<void> {

@@ -39,13 +39,13 @@ function watchOutput({ network }: SimulatedCluster, bucket: SimBucket): () => st
   network.mailServer.isDown = false
   network.receivers.set(webhookUrl, () => ({ status: 200, text: String(webhooks.push('a webhook')) }))
   return () => [
-    ...network.mailServer.mails.slice(mails).map(() => 'an e-mail'),
+    ...network.mailServer.mails.slice(mails).map(() => 'an email'),
     ...webhooks,
     ...bucket.writes.slice(writes).map(() => 'a write to the bucket'),
   ]
 }
 
-/** Starts a shop with an order whose e-mails and webhook are waiting, because their receivers are down. */
+/** Starts a shop with an order whose emails and webhook are waiting, because their receivers are down. */
 async function startBusyShop(nodes: number, seed: number) {
   const { cluster, bucket } = await startShop(nodes, {}, { seed })
   const { api } = cluster.primary!
@@ -54,19 +54,19 @@ async function startBusyShop(nodes: number, seed: number) {
   const addresses = { senderAddress: 'shop@sim.test', merchantAddress: 'merchant@sim.test' }
   await cluster.run(api.settings.update(mailSetting, () => addresses))
   await cluster.run(api.webhooks.save('warehouse', { url: webhookUrl, events: ['order'], isOn: true }))
-  await cluster.waitFor('e-mail is on', () => cluster.up.every((host) => host.api.mail.isConfigured()))
+  await cluster.waitFor('email is on', () => cluster.up.every((host) => host.api.mail.isConfigured()))
   await sellAndCopy(cluster)
   return { cluster, bucket }
 }
 
-/** Returns violations unless a shop takes an order, and sends its e-mail and its webhook. */
+/** Returns violations unless a shop takes an order, and sends its email and its webhook. */
 async function checkLive(cluster: SimulatedCluster, bucket: SimBucket, after: string): Promise<string[]> {
   const listOutput = watchOutput(cluster, bucket)
   await cluster.runFor(observationMs)
   if (cluster.up.length < cluster.hosts.length) return [`P28: the live shop has stopped after ${after}`]
   await sell(cluster)
   const hasSent = await cluster.until(() =>
-    ['an e-mail', 'a webhook'].every((one) => listOutput().includes(one)),
+    ['an email', 'a webhook'].every((one) => listOutput().includes(one)),
   )
   return hasSent ? [] : [`P28: the live shop sends nothing after ${after}`]
 }

@@ -121,7 +121,7 @@ export class Host {
   isRolledBack = false
   /** Whether a log entry on its disk was ever damaged. */
   hasDamagedLog = false
-  /** Renders its e-mails. A test node replaces it with its HTTP app's. */
+  /** Renders its emails. A test node replaces it with its HTTP app's. */
   composeMail = composePlainMail
   /** Names the shop and its owners in alerts. A test node replaces it with its HTTP app's. */
   readShopProfile: NodeOptions['readShopProfile'] = () => ({

@@ -3,18 +3,18 @@ import type { ShopEvent } from '#node/api.ts'
 import type { ComposeMail } from '#node/shop/mail/mail.ts'
 import type { OutgoingMail, SmtpResponse } from '#node/shop/mail/port.ts'
 
-/** A simulated SMTP server that can fail e-mails or go down. */
+/** A simulated SMTP server that can fail emails or go down. */
 export class SimMailServer {
-  /** The accepted e-mails, in order of arrival and with duplicates. */
+  /** The accepted emails, in order of arrival and with duplicates. */
   readonly mails: OutgoingMail[] = []
-  /** Fails every nth e-mail, and 0 fails none. Every other failure loses the reply to an accepted e-mail. */
+  /** Fails every nth email, and 0 fails none. Every other failure loses the reply to an accepted email. */
   failsEvery = 0
   isDown = false
-  /** Returns the refusal of an e-mail, or null to accept it. */
+  /** Returns the refusal of an email, or null to accept it. */
   refuse: (mail: OutgoingMail) => SmtpResponse | null = () => null
   /** The option `connections` of the SMTP URL. */
   connectionsMax: number | null = null
-  /** How many e-mails it was offered, not counting probes. */
+  /** How many emails it was offered, not counting probes. */
   attempts = 0
 
   handle(mail: OutgoingMail): SmtpResponse {
@@ -40,7 +40,7 @@ export class SimMailServer {
 }
 
 /**
- * Replaces the HTTP layer's e-mails. Each event of an order, account or subscriber has one whose subject is
+ * Replaces the HTTP layer's emails. Each event of an order, account or subscriber has one whose subject is
  * its type and that id.
  */
 export const composePlainMail: ComposeMail = async (

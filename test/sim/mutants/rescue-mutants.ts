@@ -23,7 +23,7 @@ const fence = TimelineFence.prototype
 /** Mutants that break P28. */
 export const rescueMutants: readonly Mutant[] = [
   {
-    name: 'a cluster sends e-mails, webhooks or refunds without first checking in the backup bucket whether it was replaced',
+    name: 'a cluster sends emails, webhooks or refunds without first checking in the backup bucket whether it was replaced',
     scenario: toScenario(rescues.oldHostsReturn),
     violation: /P28: a replaced cluster has caused/,
     apply: () => {
@@ -41,7 +41,7 @@ export const rescueMutants: readonly Mutant[] = [
     apply: () => mutate(fence, 'createRecord', () => null),
   },
   {
-    name: 'a restored test copy sends e-mails, webhooks or refunds like the live shop',
+    name: 'a restored test copy sends emails, webhooks or refunds like the live shop',
     scenario: toScenario(rescues.rehearsal),
     violation: /P28: a copy has caused/,
     apply: () => mutate(fence, 'isCopy', () => false),
@@ -53,7 +53,7 @@ export const rescueMutants: readonly Mutant[] = [
     apply: () => mutate(fence, 'isAuthentic', () => true),
   },
   {
-    name: 'the live shop stops sending e-mails, webhooks and refunds while its backup bucket is down',
+    name: 'the live shop stops sending emails, webhooks and refunds while its backup bucket is down',
     scenario: toScenario(rescues.outage),
     violation: /P28: the live shop sends nothing/,
     apply: () => {

@@ -135,7 +135,7 @@ function control(spec: Field, value: string, attributes: Html): Html {
       ${options}
     </select>`
   if (rows !== undefined) return html`<textarea rows="${rows}" ${attributes}>${`\n${value}`}</textarea>`
-  // Convert an e-mail address back to Unicode for display, because browsers submit an international domain in
+  // Convert an email address back to Unicode for display, because browsers submit an international domain in
   // Punycode.
   const text = type === 'email' ? formatEmail(value) : value
   // Never echo a password.

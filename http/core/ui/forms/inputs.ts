@@ -114,7 +114,7 @@ export class InputTypes {
     return control(label, { ...textarea, ...options }, parse).default('')
   }
 
-  /** An e-mail address, in the form in which it is stored. */
+  /** An email address, in the form in which it is stored. */
   email(label: string, options: InputOptions = {}): Input<string> {
     const parse = (text: string) =>
       emailField.safeParse(text).data ?? new Invalid(t('Enter a valid email address.'))

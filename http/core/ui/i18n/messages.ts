@@ -50,7 +50,7 @@ export class I18n implements Translator {
   /** The IANA time zone of all dates. */
   readonly timeZone: string
   /**
-   * The language in which pages, e-mails and documents are each written. It is `locale`, or `en` if neither
+   * The language in which pages, emails and documents are each written. It is `locale`, or `en` if neither
    * Souk nor the merchant has translated that kind of text.
    */
   readonly languages: { readonly [kind in 'page' | 'mail' | 'document']: string }

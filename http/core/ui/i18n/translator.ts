@@ -22,7 +22,7 @@ export type Translator = {
    * returned unchanged.
    *
    * The links, forms and redirects of a response pass through this function automatically. Call it yourself
-   * only for a URL that is absolute, or that goes into an e-mail or a script.
+   * only for a URL that is absolute, or that goes into an email or a script.
    */
   readonly toPath: (href: string) => string
 }

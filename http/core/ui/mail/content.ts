@@ -1,5 +1,5 @@
 /**
- * The content of an e-mail, without markup. Its HTML and plain text versions are both rendered from this, so
+ * The content of an email, without markup. Its HTML and plain text versions are both rendered from this, so
  * they can't disagree.
  */
 
@@ -23,7 +23,7 @@ export type Row = {
   readonly photoCid?: string | undefined
 }
 
-/** A part of an e-mail. All of its texts are plain, and may have line breaks. */
+/** A part of an email. All of its texts are plain, and may have line breaks. */
 export type Block =
   | { readonly kind: 'heading' | 'paragraph' | 'small'; readonly text: string }
   | ({ readonly kind: 'button' | 'link' } & Link)
@@ -45,7 +45,7 @@ export type Block =
     }
   | { readonly kind: 'panel'; readonly blocks: readonly Block[] }
 
-/** An e-mail without the shop's header and footer. */
+/** An email without the shop's header and footer. */
 export type Content = {
   readonly subject: string
   readonly title: string
@@ -55,8 +55,8 @@ export type Content = {
   /** Long texts, which follow the footer. */
   readonly appendix?: readonly Block[]
   /**
-   * Set if what the e-mail says is no longer true, such as a request for money that has been paid. The admin
-   * still lists the e-mail, but it is not sent.
+   * Set if what the email says is no longer true, such as a request for money that has been paid. The admin
+   * still lists the email, but it is not sent.
    */
   readonly isObsolete?: boolean
 }
@@ -67,7 +67,7 @@ export type Frame = { readonly name: string; readonly footer: string; readonly l
 type NameIn<Key, Part extends string> = Key extends `mail.${infer Name}.${Part}` ? Name : never
 type MailName = NameIn<MessageKey, 'subject'> & NameIn<MessageKey, 'title'>
 
-/** Returns how an e-mail starts, from the messages `mail.NAME.subject`, `.title` and `.text`. */
+/** Returns how an email starts, from the messages `mail.NAME.subject`, `.title` and `.text`. */
 export function opening(i18n: I18n, name: MailName, values: Record<string, string>): Omit<Content, 'blocks'> {
   const format = (part: 'subject' | 'title' | 'text'): string => i18n.t(`mail.${name}.${part}`, values)
   return { subject: format('subject'), title: format('title'), intro: format('text') }
@@ -95,7 +95,7 @@ export function table(kind: 'items' | 'amounts' | 'facts', all: readonly Row[]):
 }
 
 /**
- * An e-mail before it is addressed. `customer` is the customer's address, if it is known. An e-mail to the
+ * An email before it is addressed. `customer` is the customer's address, if it is known. An email to the
  * merchant uses that address as Reply-To.
  */
 export type MailDraft = Content & {
@@ -104,22 +104,22 @@ export type MailDraft = Content & {
 }
 
 /**
- * Declares that each event of the type `on` triggers an e-mail to the audience `to`, unless `draft` returns
+ * Declares that each event of the type `on` triggers an email to the audience `to`, unless `draft` returns
  * null.
  */
 export type MailRule<Event = ShopEvent> = {
   readonly on: string
   readonly to: Audience
-  /** If `purpose` is `preview`, staff see the e-mail. */
+  /** If `purpose` is `preview`, staff see the email. */
   readonly draft: (
     shop: AppContext,
     event: Event,
     purpose?: string,
   ) => MailDraft | null | Promise<MailDraft | null>
   /**
-   * Returns the language of the e-mail. `draft` then gets the context of that language, and the e-mail's
-   * frame is in that language too. If this function is absent or returns undefined, a customer's e-mail is in
-   * the language of the event's `order`, and any other e-mail is in the shop's own language.
+   * Returns the language of the email. `draft` then gets the context of that language, and the email's
+   * frame is in that language too. If this function is absent or returns undefined, a customer's email is in
+   * the language of the event's `order`, and any other email is in the shop's own language.
    */
   readonly findLocale?: (shop: AppContext, event: Event) => string | undefined | Promise<string | undefined>
 }

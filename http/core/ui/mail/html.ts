@@ -1,5 +1,5 @@
 /**
- * Renders e-mails with tables and inline styles, because many mail clients drop other layouts and
+ * Renders emails with tables and inline styles, because many mail clients drop other layouts and
  * stylesheets.
  */
 
@@ -14,7 +14,7 @@ export type Logo = { readonly cid: string; readonly width: number; readonly heig
 
 type Palette = ReturnType<typeof computePalettes>['light']
 
-/** The palettes of each theme, so that its colors are not adjusted for contrast again for every e-mail. */
+/** The palettes of each theme, so that its colors are not adjusted for contrast again for every email. */
 const palettes = new WeakMap<Theme, ReturnType<typeof computePalettes>>()
 
 const font = "font-family:-apple-system,'Segoe UI',Roboto,Helvetica,Arial,sans-serif"
@@ -156,7 +156,7 @@ function renderFooter(palette: Palette, { footer, links }: Frame, appendix: read
 }
 
 /**
- * Renders the HTML document of an e-mail in the theme's colors, with its dark mode if it has one. It loads
+ * Renders the HTML document of an email in the theme's colors, with its dark mode if it has one. It loads
  * nothing remote.
  */
 export function renderHtml(

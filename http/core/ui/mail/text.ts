@@ -34,7 +34,7 @@ function renderBlock(i18n: I18n, block: Block): string {
   return block.kind === 'heading' ? `${block.text}\n${'-'.repeat(block.text.length)}` : block.text
 }
 
-/** Renders the plain text of an e-mail. */
+/** Renders the plain text of an email. */
 export function renderText(
   i18n: I18n,
   { title, intro, blocks, appendix = [] }: Content,

@@ -44,7 +44,7 @@ export function customers(query = 'next=/account') {
   )
 }
 
-/** Returns the options of an input for the shopper's own e-mail address. */
+/** Returns the options of an input for the shopper's own email address. */
 export function ownEmail(i18n: I18n, hint = '', error = i18n.t('entry.emailWrong')) {
   return { autocomplete: 'email', hint, missing: error, invalid: error }
 }

@@ -51,7 +51,7 @@ function pagesInput(input: InputTypes, { node }: AppContext) {
 function describeAutomatic({ node }: AppContext): string {
   if (node.content.eeaReach === 'incidental')
     return t(
-      'Shown now to shoppers in the EU or EEA, because your shop ships everywhere: on their orders, in their e-mails, and on pages in their language or currency.',
+      'Shown now to shoppers in the EU or EEA, because your shop ships everywhere: on their orders, in their emails, and on pages in their language or currency.',
     )
   return node.content.sellsInEea()
     ? t('Shown now, because your shop is in or ships to the EU or EEA.')

@@ -1,4 +1,4 @@
-/** The page that shows one e-mail. */
+/** The page that shows one email. */
 
 import { html } from 'hono/html'
 import { hasPermission } from '#http/core/auth/roles.ts'
@@ -15,7 +15,7 @@ import type { View } from '#http/core/ui/layouts/layout.ts'
 import { inlineAttachments, pathMail, requireMail } from '#http/shop/mail/actions.ts'
 import type { Audience } from '#node/shop/mail/mail.ts'
 
-/** The URL of an e-mail's page. */
+/** The URL of an email's page. */
 export function mailHref(event: number, audience: Audience): string {
   return `/admin/mail/${event}/${audience}`
 }
@@ -63,7 +63,7 @@ async function messageView({ shop, context, staff }: AdminVisit, message: Conten
   return { title: t('Email preview'), body }
 }
 
-/** The admin pages that show an e-mail and send it again. */
+/** The admin pages that show an email and send it again. */
 export const mailMessagePages = [
   adminPage('customers:read').get('/admin/mail/:event/:audience', messageView),
   adminPage('customers:read').get('/admin/mail/:event/:audience/html', async ({ shop, context, staff }) => {

@@ -1,4 +1,4 @@
-/** The email page: delivery state, addresses, and the shop's e-mails. */
+/** The email page: delivery state, addresses, and the shop's emails. */
 
 import { html } from 'hono/html'
 import { hasPermission } from '#http/core/auth/roles.ts'
@@ -34,7 +34,7 @@ import { mailHref, mailMessagePages } from './message.ts'
 import { listMailProblems, remedies } from './problems.ts'
 
 const path = '/admin/mail'
-/** How long the page waits for its list of e-mails before it renders without it. */
+/** How long the page waits for its list of emails before it renders without it. */
 const listTimeoutMs = 5_000
 const deliveriesShown = 20
 const audienceNames = { customer: msg('To customer'), merchant: msg('To you') } as const
@@ -177,7 +177,7 @@ function mailInputs(input: InputTypes) {
   }
 }
 
-/** Sends a test e-mail. Returns the URL of the confirmation, or the page with the reason if it fails. */
+/** Sends a test email. Returns the URL of the confirmation, or the page with the reason if it fails. */
 async function sendTest(visit: AdminVisit, to: string): Promise<View | string> {
   const { problem, answer } = await visit.shop.node.mail.test(to, visit.shop.branding.brand.name)
   if (problem === null) return `${path}?done=tested`

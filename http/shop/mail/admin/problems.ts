@@ -1,4 +1,4 @@
-/** What is wrong with e-mail and what to do about it, for the email page and the dashboard. */
+/** What is wrong with email and what to do about it, for the email page and the dashboard. */
 
 import { bestEffort } from '#http/core/routes/page.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
@@ -7,7 +7,7 @@ import type { MailProblem, MailStatus } from '#node/shop/mail/status.ts'
 
 /** If an email has waited this long without any failed attempt, the SMTP server is reported as too slow. */
 const slowMs = 300_000
-/** How long an undeliverable e-mail counts as a current problem. */
+/** How long an undeliverable email counts as a current problem. */
 const recentMs = 2 * 86_400_000
 
 /**

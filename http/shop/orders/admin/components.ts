@@ -131,7 +131,7 @@ export const paymentLabels = {
   'written-off': msg('Written off'),
 } as const satisfies { [payment in NonNullable<OrderRecord['payment']>]: string }
 
-/** Renders an order's customer for a table, with the e-mail address below the name. */
+/** Renders an order's customer for a table, with the email address below the name. */
 export function customerHtml(order: OrderRecord): Html {
   const { contact } = order
   const email = contact?.name === undefined ? '' : formatEmail(contact.email ?? '')

@@ -129,7 +129,7 @@ const refundFields = {
   isStoreCredit: z
     .boolean()
     .optional()
-    .describe('With the customer’s consent: e-mail a new gift card, instead of paying money back'),
+    .describe('With the customer’s consent: email a new gift card, instead of paying money back'),
   keepsClosedShares: z
     .boolean()
     .optional()

@@ -1,4 +1,4 @@
-/** The parts that e-mails about an order share. */
+/** The parts that emails about an order share. */
 
 import type { AppContext } from '#http/core/context.ts'
 import {
@@ -33,18 +33,18 @@ import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { getAmountToCollect } from '#node/shop/orders/shipments/cash-on-delivery.ts'
 
 /**
- * An order as it was at the event that an e-mail reports. `now` is set if money was due then, and the order
- * has changed since. An e-mail can be sent long after its event, so only `getCurrentState` says what is to be
+ * An order as it was at the event that an email reports. `now` is set if money was due then, and the order
+ * has changed since. An email can be sent long after its event, so only `getCurrentState` says what is to be
  * paid. `dueRefund` divides the refund that was due at the event, unless money has moved since.
  */
 export type MailedOrder = OrderRecord & { readonly now?: OrderRecord; readonly dueRefund?: DueRefund }
 
-/** Returns the state of an order that decides whether an e-mail asks for money. */
+/** Returns the state of an order that decides whether an email asks for money. */
 export function getCurrentState(order: MailedOrder): OrderRecord {
   return order.now ?? order
 }
 
-/** Returns whether the customer is still asked for the amount that was due at the e-mail's event. */
+/** Returns whether the customer is still asked for the amount that was due at the email's event. */
 export function isStillDue(order: MailedOrder): boolean {
   const amount = getAmountToPay(getCurrentState(order))
   return amount > 0 && amount === getAmountToPay(order)

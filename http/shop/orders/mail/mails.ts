@@ -292,7 +292,7 @@ async function withCurrentState({ node }: AppContext, order: OrderRecord): Promi
   return getRevision(now) > getRevision(order) ? { ...order, now } : order
 }
 
-/** Adds where a due refund goes, unless money has moved since the event. A later e-mail then reports that. */
+/** Adds where a due refund goes, unless money has moved since the event. A later email then reports that. */
 async function withDueRefund(shop: AppContext, order: MailedOrder): Promise<MailedOrder> {
   if (getLedger(order).balance >= 0 || !mayHaveCards(order)) return order
   const { order: now } = await shop.node.orders.get(order.id)
@@ -320,7 +320,7 @@ export function forOrder(ifPlaced: Compose, ifRefused?: typeof refused): MailRul
   }
 }
 
-/** The e-mails about an order. */
+/** The emails about an order. */
 export const orderMails: readonly MailRule[] = [
   { on: 'order.placed', to: 'merchant', draft: describeNewOrder },
   { on: 'order.cancellation-requested', to: 'merchant', draft: describeCancellationRequest },

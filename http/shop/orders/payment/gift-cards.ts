@@ -1,4 +1,4 @@
-/** The gift cards in an order's payments and refunds, for its pages and e-mails. */
+/** The gift cards in an order's payments and refunds, for its pages and emails. */
 
 import type { AppContext } from '#http/core/context.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'

@@ -1,4 +1,4 @@
-/** How pages, forms and e-mails name payment on invoice, and when it is due. */
+/** How pages, forms and emails name payment on invoice, and when it is due. */
 
 import { z } from 'zod'
 import type { AppContext } from '#http/core/context.ts'

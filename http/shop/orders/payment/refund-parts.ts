@@ -1,4 +1,4 @@
-/** Says where each part of a refund goes, for an order's pages and e-mails. */
+/** Says where each part of a refund goes, for an order's pages and emails. */
 
 import type { AppContext } from '#http/core/context.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'

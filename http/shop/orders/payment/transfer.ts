@@ -1,4 +1,4 @@
-/** The details of a bank transfer, as pages and e-mails show them. */
+/** The details of a bank transfer, as pages and emails show them. */
 
 import { crc32, deflateSync } from 'node:zlib'
 import { friendlyFormatIBAN } from 'ibantools'

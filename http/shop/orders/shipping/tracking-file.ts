@@ -207,7 +207,7 @@ function planChange(
 }
 
 /**
- * Records the rows of one order in one change, so that its customer gets one e-mail. Returns the outcome of
+ * Records the rows of one order in one change, so that its customer gets one email. Returns the outcome of
  * each.
  */
 async function importRows(

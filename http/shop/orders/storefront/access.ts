@@ -70,8 +70,8 @@ export async function openOrder(visit: Visit): Promise<OrderAccess | null> {
 }
 
 /**
- * Returns whether a visitor may choose the order's payment method. The link in the customer's e-mails allows
- * that, because the e-mail about a failed payment may be read on any device. A payment link does not.
+ * Returns whether a visitor may choose the order's payment method. The link in the customer's emails allows
+ * that, because the email about a failed payment may be read on any device. A payment link does not.
  */
 export function mayChange({ link }: OrderAccess): boolean {
   return link === null || link.scope === 'order'
@@ -94,7 +94,7 @@ export function withoutReferrer({ link }: OrderAccess, view: View): View {
 }
 
 /**
- * Returns the handler of a page that only the order's shopper and the holder of a link from its e-mails may use.
+ * Returns the handler of a page that only the order's shopper and the holder of a link from its emails may use.
  * The page is in the order's language. Anybody else is sent to the order's page, which says how to get in.
  */
 export function forCustomer(respond: (visit: Visit, access: OrderAccess) => Promise<View | Response>) {

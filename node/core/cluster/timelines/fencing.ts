@@ -12,7 +12,7 @@ import type { Timeline } from './timeline.ts'
 
 /**
  * After a check of the backup storage finds no sign that this cluster was replaced, external effects such as
- * e-mails are permitted for this long without another check.
+ * emails are permitted for this long without another check.
  */
 const checkLifetimeMs = 10_000
 /**
@@ -33,7 +33,7 @@ export type FencingSigner = {
 }
 
 /**
- * Why a cluster must not cause external effects, such as e-mails or refunds: it is a copy of the live shop, a
+ * Why a cluster must not cause external effects, such as emails or refunds: it is a copy of the live shop, a
  * newer cluster has replaced it, or it is on hold because its data may be old or cloned.
  */
 export type OutputRefusal = 'copy' | 'replaced' | 'on-hold'
@@ -62,7 +62,7 @@ export function signFencingRecord(
 }
 
 /**
- * Decides whether this cluster may cause external effects, such as sending e-mails. It may not in three
+ * Decides whether this cluster may cause external effects, such as sending emails. It may not in three
  * cases:
  *
  * - It was restored as a copy of the live shop.
@@ -172,7 +172,7 @@ export class TimelineFence {
   }
 
   /**
-   * Returns null if this node may cause an external effect now, such as sending an e-mail, and otherwise the
+   * Returns null if this node may cause an external effect now, such as sending an email, and otherwise the
    * reason why not. First checks the backup storage for a fencing record, unless it has just done so. If the
    * storage fails, or hangs for five seconds, the effect is permitted. Never rejects.
    */
@@ -197,7 +197,7 @@ export class TimelineFence {
     } catch (error) {
       // After a failed check, skip further checks for as long as the failed check took. If it failed at once,
       // for example while the network was still coming up, the next call of `permit` checks again. If the
-      // storage hangs, external effects such as e-mails are blocked at most half of the time.
+      // storage hangs, external effects such as emails are blocked at most half of the time.
       const nowMs = clock.monotonicMs()
       this.#checkedUntilMs = nowMs + Math.min(nowMs - startMs, checkTimeoutMs)
       // Log at debug level only, because the backup module reports failures of its storage.

@@ -15,7 +15,7 @@ import { pause } from '#util/timing.ts'
 import type { HoldNote, StoredHistory } from './hold-note.ts'
 
 /**
- * How long elections and external effects, such as e-mails, wait for a check of the backup. The wait is
+ * How long elections and external effects, such as emails, wait for a check of the backup. The wait is
  * limited so that an unreachable backup can't keep the shop closed.
  */
 export const checkTimeoutMs = 5_000

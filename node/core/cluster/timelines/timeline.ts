@@ -20,7 +20,7 @@ export type Timeline = {
   readonly isInPlace?: boolean
   /**
    * True if the cluster was restored as a copy. A copy replaces no cluster, and causes no external effects
-   * such as e-mails.
+   * such as emails.
    */
   readonly isCopy?: boolean
   /**

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { text } from '#util/id-schemas.ts'
 
 /**
- * The valid names of a reader. A reader is one consumer of the event feed: a webhook, or a kind of e-mail.
+ * The valid names of a reader. A reader is one consumer of the event feed: a webhook, or a kind of email.
  */
 export const readerNamePattern = /^[a-z0-9][a-z0-9-]{0,39}$/
 /**
@@ -29,7 +29,7 @@ const eventNumber = z.int().min(1)
 
 /**
  * Returns the schema of a checkpoint, which saves the delivery progress of all readers of one channel
- * (webhooks or e-mail). It lists up to `droppedEventsMax` dropped events per reader.
+ * (webhooks or email). It lists up to `droppedEventsMax` dropped events per reader.
  */
 export function createCheckpointSchema(readersMax: number, droppedEventsMax: number) {
   const progress = z.object({

@@ -41,7 +41,7 @@ const rowsPerRead = 100
  */
 const connectionShareMax = 2 / 3
 
-/** A reader of the feed that has its own cursor and queue: a webhook, or an audience of e-mails. */
+/** A reader of the feed that has its own cursor and queue: a webhook, or an audience of emails. */
 export type Reader = {
   readonly name: string
   readonly run: Run

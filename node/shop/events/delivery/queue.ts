@@ -185,7 +185,7 @@ export class DeliveryQueue {
     if (!isBehind) return this.#activate(event, false)
     this.deferred.add({ ...event, dueMs: null })
     // Retry the subject's failed event right away. The new event may have removed the cause of the failure,
-    // for example by correcting an order's e-mail address.
+    // for example by correcting an order's email address.
     this.#makeDue(earlier)
   }
 
@@ -345,7 +345,7 @@ export class DeliveryQueue {
       this.deferred.remove(follower)
       this.#activate(follower, false)
     }
-    // Clear the failing state once the queue is empty. Otherwise a shop that sends few e-mails would be
+    // Clear the failing state once the queue is empty. Otherwise a shop that sends few emails would be
     // reported as failing until its next order causes a successful delivery.
     if (this.#policy.outlastsOutages && this.pendingCount === 0) this.#failingSinceMs = 0
     return step

@@ -53,7 +53,7 @@ export function defineSenderRpcs<Result extends object>(channel: string, result:
 
 /**
  * A rendered message that is ready to be sent. `transmit` never rejects. `recipient` is the key for rate
- * limits, such as the e-mail address.
+ * limits, such as the email address.
  */
 export type Prepared<Result> = { readonly recipient: string; transmit(): Promise<Result> }
 

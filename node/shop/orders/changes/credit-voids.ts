@@ -133,7 +133,7 @@ export function restoreCredited(
 
 /**
  * Asks the customer to pay for an exchange, because the return that paid for it was just voided. It reissues
- * an outdated invoice, and requests the payment by e-mail. The same is done for any exchanges of this
+ * an outdated invoice, and requests the payment by email. The same is done for any exchanges of this
  * exchange.
  */
 export function billExchange(tables: OrderRows, id: OrderId, position: EntryPosition): void {
@@ -143,7 +143,7 @@ export function billExchange(tables: OrderRows, id: OrderId, position: EntryPosi
   const [invoice] = listDocuments(tables, order)
   const isOutdated = invoice !== undefined && tables.invoices.get(invoice)!.amountDue !== getAmountDue(order)
   if (isOutdated && findReissueProblem(tables, order) === null) reissueInvoice(tables, order, position)
-  // Send no request if the order is on hold, or was just repriced. The e-mail about a repricing already asks
+  // Send no request if the order is on hold, or was just repriced. The email about a repricing already asks
   // for the amount due.
   if (order.holds === undefined && getLatest(order).kind !== 'repriced')
     tables.orders.appendEvent(order, 'payment-requested')

@@ -19,7 +19,7 @@ import { appendEntry } from './related-orders.ts'
 
 /**
  * Marks an order as deleted, which hides it from all lists, and cancels it if it is open. Its contact is
- * erased in the same log entry, so no cancellation e-mail is sent.
+ * erased in the same log entry, so no cancellation email is sent.
  */
 export function applyDeletion(
   tables: OrderRows,

@@ -234,7 +234,7 @@ export type DeletionBody = z.infer<typeof deletionBody>
 export const releaseBody = transitionBody.pick({ order: true }).extend({
   /** Whether to issue the invoice and credit notes that were withheld. */
   issueDocuments: z.boolean(),
-  /** Whether to publish the events that were held back, which sends their e-mails and webhooks. */
+  /** Whether to publish the events that were held back, which sends their emails and webhooks. */
   notify: z.boolean(),
 })
 /**

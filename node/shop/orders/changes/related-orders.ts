@@ -76,7 +76,7 @@ export function withRepricing(
 /**
  * Prepares for a change to an order that the caller is about to store. It updates the money moved between the
  * order and its exchanges (the offsets), and stores the related orders whose prices change. Doing this first
- * lets the change's invoice and e-mail show the correct amount due.
+ * lets the change's invoice and email show the correct amount due.
  * @param expected The new versions of the orders that the caller is about to store.
  */
 export function settleAhead(

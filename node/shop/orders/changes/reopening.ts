@@ -111,7 +111,7 @@ export function restartDeadline(
   // An exchange never expires. Only staff may cancel it, because only they know whether the returned items
   // have arrived. An order on invoice never expires either.
   if (!canExpire(order) || order.exchangeFor !== undefined || order.isOnInvoice) return order
-  // If the customer gets the payment link by e-mail, allow as much time as for a bank transfer. That is the
+  // If the customer gets the payment link by email, allow as much time as for a bank transfer. That is the
   // case if staff created the order or changed its payment method, or if a delayed payment has failed.
   const isMailed = isByStaff(order) || findLatest(order, 'method-changed', 'payment-failed')
   const method = paymentMethod === 'online' && isMailed ? 'bank-transfer' : paymentMethod

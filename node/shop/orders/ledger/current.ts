@@ -2,7 +2,7 @@
  * Computes an order's current items and totals, after all credits. The stored `lines` and `total` include
  * everything that was ever charged, because shipments and credits refer to lines by index. For example, after
  * one of three $10 mugs is returned, the stored total is still $30, and the current total is $20. Pages,
- * e-mails and invoices must use the current values.
+ * emails and invoices must use the current values.
  */
 
 import { sum } from 'es-toolkit/math'

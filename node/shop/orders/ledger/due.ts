@@ -1,5 +1,5 @@
 /**
- * Decides whether an order's customer is asked for money. Pages, e-mails, invoices and payment sessions all
+ * Decides whether an order's customer is asked for money. Pages, emails, invoices and payment sessions all
  * use `getAmountToPay`, and `PaymentMethodService.listWays` says how that amount can be paid.
  */
 

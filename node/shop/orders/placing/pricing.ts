@@ -153,7 +153,7 @@ export function checkIntent(
   if (giftCards === null) return { reason: 'gift-card-changed' }
   if (intent.terms.isOnInvoice && !isWithinCredit(tables, intent, getRest(intent, priced.total)))
     return { reason: 'credit-limit' }
-  // Check last whether the e-mail address has already used the code. The answer reveals whether that address
+  // Check last whether the email address has already used the code. The answer reveals whether that address
   // has ordered before. To find that out about a stranger, one must therefore submit an otherwise valid
   // order, and risk that it is really placed.
   if (discount?.isOncePerCustomer && tables.discounts.hasEmailUsed(discount, toCustomer(tables, intent)))

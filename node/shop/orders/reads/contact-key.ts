@@ -1,9 +1,9 @@
 /**
- * SQL fragments that tell apart the customers without an e-mail address. They repeat the expressions of the
+ * SQL fragments that tell apart the customers without an email address. They repeat the expressions of the
  * partial index `order_contacts_without_email`, so that SQLite can use that index.
  */
 
-/** A condition on a row of `order_contacts`: it has a contact, but no e-mail address. */
+/** A condition on a row of `order_contacts`: it has a contact, but no email address. */
 export const lacksEmail = `is_erasure_pending IS NULL AND contact != '{}'
   AND ifnull(contact ->> '$.email', '') = ''`
 

@@ -1,6 +1,6 @@
 /**
  * The review of orders after a restore or recovery. The lost data may have contained later changes to an
- * older order, such as its payment or shipment. So the shop sends no e-mail, issues no document and expires
+ * older order, such as its payment or shipment. So the shop sends no email, issues no document and expires
  * nothing for that order, until staff have checked and released it.
  */
 

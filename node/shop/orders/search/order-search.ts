@@ -27,7 +27,7 @@ const scanMatchesMax = 250
 /** If more orders than this are not indexed yet, a search reports that the index is still being built. */
 export const tailLengthMax = 2_000
 /**
- * If a key, such as an e-mail address, belongs to this many orders, the search scans instead of looking them
+ * If a key, such as an email address, belongs to this many orders, the search scans instead of looking them
  * all up. A scan stops as soon as the page is full.
  */
 const namedOrdersMax = 1_000
@@ -55,7 +55,7 @@ export type Slice = { readonly found: readonly LogIndex[]; readonly end: LogInde
 
 type Word = {
   readonly text: string
-  /** If the word is an account's e-mail address: the orders of the account, and of its linked guests. */
+  /** If the word is an account's email address: the orders of the account, and of its linked guests. */
   readonly owned: ReadonlySet<LogIndex>
 }
 
@@ -69,7 +69,7 @@ function parseWord(reader: Reader, typed: string): Word {
 }
 
 /**
- * If the search text is a key (the whole e-mail address, order number or tracking number of some order),
+ * If the search text is a key (the whole email address, order number or tracking number of some order),
  * returns the orders that have that key or mention it. Otherwise returns null.
  */
 function findNamed(reader: Reader, words: readonly Word[], tail: readonly LogIndex[]): LogIndex[] | null {
@@ -100,14 +100,14 @@ function findNamed(reader: Reader, words: readonly Word[], tail: readonly LogInd
 
 /**
  * Finds the orders that contain every word of a text, each as part of the number, contact, note, metadata, a
- * tracking number, or a line's title or SKU. Case and accents are ignored. An account's whole e-mail address
+ * tracking number, or a line's title or SKU. Case and accents are ignored. An account's whole email address
  * also matches the orders of that account.
  */
 export class OrderSearch {
   /** Whether so many orders are not indexed yet that the search is slow. */
   readonly isIndexing: boolean
   /**
-   * If the search text is an order's whole e-mail address, number or tracking number, these are the only
+   * If the search text is an order's whole email address, number or tracking number, these are the only
    * orders that the caller needs to examine. Otherwise null.
    */
   readonly named: readonly LogIndex[] | null

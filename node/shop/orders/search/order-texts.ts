@@ -1,6 +1,6 @@
 /**
  * Derives an order's search entry from its stored rows. Its texts are **folded**: lowercase, and without
- * accents. Its **keys** are whole e-mail addresses, order numbers and tracking numbers, which a search can
+ * accents. Its **keys** are whole email addresses, order numbers and tracking numbers, which a search can
  * look up directly.
  */
 
@@ -17,7 +17,7 @@ import type { Metadata } from '#util/metadata.ts'
 import { plainSpellings } from '#util/unicode.ts'
 
 /**
- * The maximum number of search keys (e-mail addresses, order numbers, tracking numbers) that are indexed from
+ * The maximum number of search keys (email addresses, order numbers, tracking numbers) that are indexed from
  * an order's free text. Shoppers write the notes and metadata, so they could otherwise flood the index.
  */
 const mentionsMax = 20
@@ -83,12 +83,12 @@ export function foldContact({ billingAddress, ...fields }: Contact): string {
   return fold([...Object.values(fields), ...Object.values(billingAddress ?? {}), ...otherForms].join('\n'))
 }
 
-/** Returns the folded form that all spellings of an e-mail address share. */
+/** Returns the folded form that all spellings of an email address share. */
 export function toEmailKey(email: string): string {
   return fold(toUnicodeEmail(toStoredEmail(email)))
 }
 
-/** Returns whether a folded word has the shape of an e-mail address, an order number or a tracking number. */
+/** Returns whether a folded word has the shape of an email address, an order number or a tracking number. */
 export function isKey(word: string): boolean {
   if (word.length > keyLengths.max) return false
   if (word.includes('@')) return true
@@ -160,7 +160,7 @@ function toEntry(row: SourceRow): IndexEntry {
   ])
   const keys = new Map([...mentions].slice(0, mentionsMax).map((key) => [key, true]))
   for (const key of trackingNumbers.filter(isKey)) keys.set(key, false)
-  // Add the e-mail address as a key only if the index `order_contacts_by_email` can't find it. That index
+  // Add the email address as a key only if the index `order_contacts_by_email` can't find it. That index
   // lacks orders whose erasure is pending, and spells some international addresses differently.
   const { email = '' } = contact
   const emailKey = toEmailKey(email)

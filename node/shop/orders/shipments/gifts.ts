@@ -1,5 +1,5 @@
 /**
- * Finds the gifts that an order has lost before they shipped, so that its pages and e-mails can say so, and
+ * Finds the gifts that an order has lost before they shipped, so that its pages and emails can say so, and
  * the gifts that an order and its exchanges would ship twice, or not at all.
  */
 

@@ -109,7 +109,7 @@ export function resolveBrand(brand: Brand): ResolvedBrand {
 
 /**
  * Validates the logos that differ from those in `before`, and returns the errors. Each file's content must
- * match its declared type. Only the favicon may be an SVG file, because invoices and e-mails need the other
+ * match its declared type. Only the favicon may be an SVG file, because invoices and emails need the other
  * logos as bitmaps.
  */
 export function listLogoErrors(

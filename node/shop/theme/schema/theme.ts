@@ -48,7 +48,7 @@ export const builtInFontNames = [
 /** Matches the name of an uploaded font file. */
 const fontNamePattern = /^[\w-]{1,60}\.woff2$/
 
-/** The fields of a theme that are stored in the brand setting, because e-mails and invoices show them too. */
+/** The fields of a theme that are stored in the brand setting, because emails and invoices show them too. */
 const brandFields = {
   accent: true,
   paper: true,

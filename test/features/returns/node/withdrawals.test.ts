@@ -92,7 +92,7 @@ test('a withdrawal is marked as late only once both the delivery time and the wi
   expect(isLate(3, unshipped, 400)).toBe(false)
 })
 
-test('e-mailed receipts are rate-limited, and withdrawals that match no paid order don’t use up a paying customer’s limit', async () => {
+test('emailed receipts are rate-limited, and withdrawals that match no paid order don’t use up a paying customer’s limit', async () => {
   const cluster = await stockedCluster(1)
   const receipts: string[] = []
   const send = async (email: string) =>
@@ -125,7 +125,7 @@ test('an erased customer’s withdrawal text is kept while its order is open, an
   expect(await isInFilesAfterPurge(cluster, 'Walter Widerruf')).toBe(false)
 })
 
-test('a withdrawal that matches no order is erased by its e-mail address, and stays erased after a restore from an older backup', async () => {
+test('a withdrawal that matches no order is erased by its email address, and stays erased after a restore from an older backup', async () => {
   const cluster = await stockedCluster(1)
   await withdraw(cluster, 1, { email: 'walter@example.org' })
   await withdraw(cluster, 2, { email: 'other@example.org' })

@@ -213,13 +213,13 @@ test('deleting an account during an election still erases its subscription, and 
   await erase()
 })
 
-test('confirmation e-mails are rate-limited per address, and don’t count toward the limit on password reset e-mails', async () => {
+test('confirmation emails are rate-limited per address, and don’t count toward the limit on password reset emails', async () => {
   const cluster = await stockedCluster(1)
   const { api } = cluster.primary!
   cluster.network.hasSmtp = () => true
   const settings = { senderAddress: 'shop@sim.test', merchantAddress: null, unverifiedPerAddressMax: 1 }
   await cluster.run(api.settings.update(mailSetting, () => settings))
-  await cluster.waitFor('e-mail is on', () => api.mail.isConfigured())
+  await cluster.waitFor('email is on', () => api.mail.isConfigured())
   for (const alias of ['ada+1', 'ada+2']) await useList(cluster).request(`${alias}@example.org`)
   await cluster.run(api.users.register({ email, password: 'correct horse' }))
   await cluster.run(api.users.requestPasswordReset({ email }))

@@ -55,7 +55,7 @@ describe('passwords', () => {
     expect(await logOn('198.51.100.2')).toBe(200)
   })
 
-  test('failed logins with different Unicode spellings of an e-mail address count against the same account', async () => {
+  test('failed logins with different Unicode spellings of an email address count against the same account', async () => {
     const { app } = await shop()
     const wide = (text: string): string => text.replace('a', '\uff41')
     const statuses: number[] = []

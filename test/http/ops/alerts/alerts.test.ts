@@ -11,7 +11,7 @@ function person(name: string, role: Person['role'], joinedAt: string | null): Pe
   return { id: name, name, email: `${name}@shop.test`, role, joinedAt, ...rest }
 }
 
-test('the test alert goes to the owners and the extra addresses, and completes its setup step only if all e-mails are accepted', async () => {
+test('the test alert goes to the owners and the extra addresses, and completes its setup step only if all emails are accepted', async () => {
   const { app, cluster } = await startShop()
   const { network } = cluster
   const clerk = await AdminClient.at(app)

@@ -30,7 +30,7 @@ function setup(souk: Souk): void {
   souk.fill({ order: (_shop, { lines, fields }) => `read ${lines[0]?.fields['ink']} ${fields['agrees']}` })
 }
 
-test('the gift example’s fields appear on the order’s pages, packing slip, e-mails and API, even after the order is edited', async () => {
+test('the gift example’s fields appear on the order’s pages, packing slip, emails and API, even after the order is edited', async () => {
   const app = await mailingShop({ extensions: [[await installExport(gift)]] })
   await callAdmin(app, 'PUT', 'products/shirt', { ...shirt, tags: ['gift'] })
   const shopper = new Shopper(app)
@@ -43,7 +43,7 @@ test('the gift example’s fields appear on the order’s pages, packing slip, e
   await shopper.send('/checkout', { 'metadata[gift.message]': 'Enjoy <it>' })
   const [confirmation] = await readMails(app)
   const [copy] = await readMails(app, 'merchant')
-  // Anybody can order in a stranger's name, so the message waits for the e-mail about the payment.
+  // Anybody can order in a stranger's name, so the message waits for the email about the payment.
   expect(confirmation!.text).not.toContain('Enjoy')
   expect(confirmation!.text).toContain('Name tag: Bo')
   const id = /\/orders\/(\w+)/.exec(shopper.path)![1]!
@@ -64,7 +64,7 @@ test('the gift example’s fields appear on the order’s pages, packing slip, e
     for (const part of ['Name tag: Bo', 'Gift message', 'Enjoy &lt;it&gt;']) expect(text).toContain(part)
 })
 
-test('order e-mails include a link typed by the shopper only after the order is paid, also for an edit or an exchange', async () => {
+test('order emails include a link typed by the shopper only after the order is paid, also for an edit or an exchange', async () => {
   const app = await mailingShop({ extensions: [[await install(setup)]] })
   const buyer = await newBuyer(app, { metadata: { ...ink, 'test.text': 'Zzz', 'Win at': 'spam.example' } })
   const id = String((await buyer.order({ metadata: agreed })).json['id'])
@@ -99,7 +99,7 @@ test.for([
   ['٢٠٢ ٥٥٥ ٠١٠٠', false],
   ['spam\uFE0F.example', false],
 ] as const)(
-  'the text “%s” of a declared field is shown in the confirmation e-mail of an unpaid order: %s',
+  'the text “%s” of a declared field is shown in the confirmation email of an unpaid order: %s',
   async ([print, isShown]) => {
     const declare = (souk: Souk) => souk.lineFields({ print: { type: 'text', label: 'Print' } })
     const app = await mailingShop({ extensions: [[await install(declare)]] })
@@ -108,7 +108,7 @@ test.for([
   },
 )
 
-test('e-mails show metadata under keys that the shop has not declared only after the order is paid', async () => {
+test('emails show metadata under keys that the shop has not declared only after the order is paid', async () => {
   const app = await mailingShop()
   const metadata = Object.fromEntries(
     Array.from({ length: 40 }, (_, index) => [`spam ${index}`, 'spam '.repeat(80).trim()]),

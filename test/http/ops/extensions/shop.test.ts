@@ -34,7 +34,7 @@ async function start(more: (souk: Souk) => void = () => {}, http: ShopOptions['h
   return { app, ofEvent: shops[0]!, ofVisitor: shops[1]!, ofOther: shops[2]! }
 }
 
-test('shop.order omits the e-mail address of an erased customer, and fails if no quorum confirmed the read', async () => {
+test('shop.order omits the email address of an erased customer, and fails if no quorum confirmed the read', async () => {
   const { app, ofEvent: shop } = await start()
   const placed = await order(app)
   await callAdmin(app, 'POST', 'erasures', { email: contact.email })
@@ -92,7 +92,7 @@ test('shop.api is limited to the extensionâ€™s declared role, and the extensionâ
   await expect(ofOther.api('GET', '/api/products')).rejects.toThrow('needs a `role`')
 })
 
-test('shop.mail treats an e-mail as part of a purchase only if it goes to the buyer of a paid order and no visitor triggered it', async () => {
+test('shop.mail treats an email as part of a purchase only if it goes to the buyer of a paid order and no visitor triggered it', async () => {
   const budgets = { extensionWrites: { address: { perSecond: 0.001, burst: 5 } } }
   const { app, ofEvent, ofVisitor } = await start(undefined, { budgets })
   const queue = vi.spyOn(app.node.mail, 'queue')

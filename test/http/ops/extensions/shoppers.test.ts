@@ -104,7 +104,7 @@ test('an extension’s writes for different products don’t conflict, and don�
   expect(await visit()).toEqual(['shirt'])
 })
 
-test('the back-in-stock example sends one e-mail to each shopper who has confirmed, and then deletes their request', async () => {
+test('the back-in-stock example sends one email to each shopper who has confirmed, and then deletes their request', async () => {
   const extension = await installExport(backInStock)
   const app = await mailingShop({ extensions: [[extension]] })
   const { node } = app
@@ -173,7 +173,7 @@ test('the back-in-stock example writes when a product that was restocked as a dr
   }
   const listSubjects = async () => (await readMails(app)).slice(2).map(({ subject }) => subject)
   await callAdmin(app, 'PATCH', 'products/shirt', { status: 'draft' })
-  // Events are handled in order, so the lamp's e-mail shows that the shirt's event has been handled.
+  // Events are handled in order, so the lamp's email shows that the shirt's event has been handled.
   for (const sku of ['SHIRT-S', 'LAMP']) await setStock(node, sku, 3)
   await expect.poll(listSubjects).toEqual(['Back in stock: Brass Lamp'])
   await callAdmin(app, 'PATCH', 'products/shirt', { status: 'active' })

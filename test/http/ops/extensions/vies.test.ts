@@ -241,7 +241,7 @@ test('an unverified buyer has a payment deadline, and can be asked to pay', asyn
   expect(findRequestProblem(order)).toBeNull()
 })
 
-test('an unverified buyer gets the same e-mails as a buyer who pays tax', async () => {
+test('an unverified buyer gets the same emails as a buyer who pays tax', async () => {
   const listSubjects = async (to: object) => {
     const { app } = await start()
     await app.node.settings.write(

@@ -142,7 +142,7 @@ test('the download of a PDF that fails says so, and shows a shopper the document
   expect(page.text).toMatch(/couldn’t create the PDF[^]*Brass Lamp/)
 })
 
-/** Starts a shop that sends e-mails, and whose PDFs with the title `bad` fail. */
+/** Starts a shop that sends emails, and whose PDFs with the title `bad` fail. */
 async function startMailingShop(bad: RegExp) {
   const { app, cluster } = await startFailingShop(bad)
   cluster.network.hasSmtp = () => true
@@ -156,7 +156,7 @@ async function startMailingShop(bad: RegExp) {
   return { app, mails, listAttached }
 }
 
-test('the e-mail about a refund is sent without a credit note whose PDF fails, and later e-mails follow', async () => {
+test('the email about a refund is sent without a credit note whose PDF fails, and later emails follow', async () => {
   const { app, mails } = await startMailingShop(/CN-000001/)
   const { id } = await buyLamps(app)
   await returnLamp(app, id)
@@ -167,25 +167,23 @@ test('the e-mail about a refund is sent without a credit note whose PDF fails, a
   expect(refund.text).not.toContain('attached')
 })
 
-test('a PDF that was left out of an e-mail stays reported after the PDF works again', async () => {
+test('a PDF that was left out of an email stays reported after the PDF works again', async () => {
   const { app, mails } = await startMailingShop(/CN-000001/)
   await returnLamp(app, (await buyLamps(app)).id)
   await expect.poll(() => mails).toHaveLength(4)
   app.node.failedItems.clear('CN-000001.pdf')
   const clerk = await AdminClient.at(app)
-  await expect
-    .poll(async () => (await clerk.get('/admin')).text)
-    .toContain('e-mail attachment: CN-000001.pdf')
+  await expect.poll(async () => (await clerk.get('/admin')).text).toContain('email attachment: CN-000001.pdf')
 })
 
-test('the e-mail of an invoice whose PDF fails delays no other invoice', async () => {
+test('the email of an invoice whose PDF fails delays no other invoice', async () => {
   const { app, listAttached } = await startMailingShop(/INV-000001/)
   await buyLamps(app)
   await buyLamps(app)
   await expect.poll(listAttached).toEqual(['INV-000002.pdf'])
 })
 
-test('an invoice that is issued anew is e-mailed although the credit note that withdraws the old invoice fails', async () => {
+test('an invoice that is issued anew is emailed although the credit note that withdraws the old invoice fails', async () => {
   const { app, listAttached } = await startMailingShop(/INV-000001|CN-000001/)
   await buyLamps(app)
   await (await AdminClient.at(app)).post('/admin/invoices/INV-000001/reissue', {})

@@ -1,4 +1,4 @@
-/** The email pages and endpoints, with the real e-mails and a simulated SMTP server. */
+/** The email pages and endpoints, with the real emails and a simulated SMTP server. */
 
 import { expect, test, vi } from 'vitest'
 import { asAdmin, fetchFrom, stockedShop, type TestNode, type TestShop } from '#test/fixtures/shop.ts'

@@ -14,7 +14,7 @@ async function setBrand({ node: { settings } }: TestNode, brand: Brand): Promise
   await settings.write(brandSetting, brand, settings.read(brandSetting).revision)
 }
 
-test('an e-mail has the shop’s language, texts, colors and time zone', async () => {
+test('an email has the shop’s language, texts, colors and time zone', async () => {
   const app = await mailingShop()
   await configure(app.node, { timeZone: 'Asia/Tokyo' })
   const texts = { 'mail.placed.title': 'Danke schön!' }
@@ -27,7 +27,7 @@ test('an e-mail has the shop’s language, texts, colors and time zone', async (
     expect(mail?.html).toContain(part)
 })
 
-test('an e-mail supports dark mode only if the shop’s theme does', async () => {
+test('an email supports dark mode only if the shop’s theme does', async () => {
   const app = await mailingShop()
   await order(app)
   expect((await readMails(app))[0]?.html).not.toContain('dark')
@@ -35,14 +35,14 @@ test('an e-mail supports dark mode only if the shop’s theme does', async () =>
   expect((await readMails(app))[0]?.html).toContain('prefers-color-scheme:dark')
 })
 
-test('the text of a French e-mail has a space before each colon', async () => {
+test('the text of a French email has a space before each colon', async () => {
   const app = await mailingShop()
   await setBrand(app, { locale: 'fr' })
   await order(app)
   expect(new Set((await readMails(app))[0]?.text.match(/.:(?=\s)/g))).toEqual(new Set(['\u00a0:']))
 })
 
-test('text typed by shoppers or staff cannot inject HTML or a header into an e-mail', async () => {
+test('text typed by shoppers or staff cannot inject HTML or a header into an email', async () => {
   const app = await mailingShop()
   const markup = '"><script>alert(1)</script>'
   const texts = { 'mail.placed.subject': `{number}\r\nBcc: x@example.org`, 'mail.viewOrder': markup }
@@ -139,7 +139,7 @@ test('a password reset link is emailed only while it is valid, and a change of e
   expect(await readMails(app, 'merchant')).toEqual([])
 })
 
-test('e-mails about an unpaid order omit the text typed at checkout, while the shipping notice of a paid order shows the address', async () => {
+test('emails about an unpaid order omit the text typed at checkout, while the shipping notice of a paid order shows the address', async () => {
   const app = await mailingShop()
   const text = 'pills.example'
   const typed = { name: text, address: text, city: text, region: text, postalCode: text, phone: text }

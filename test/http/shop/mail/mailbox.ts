@@ -1,4 +1,4 @@
-/** Places orders in a test shop, and composes the e-mails about its events. */
+/** Places orders in a test shop, and composes the emails about its events. */
 
 import { randomUUID } from 'node:crypto'
 import { mailSetting, type Audience, type Mail } from '#node/shop/mail/mail.ts'
@@ -47,7 +47,7 @@ export async function order(app: TestNode, more: Partial<OrderRequest> = {}): Pr
   return (await app.node.orders.place(user as UserId, request)).order
 }
 
-/** Composes the audience's e-mails about all events so far. */
+/** Composes the audience's emails about all events so far. */
 export async function readMails({ app, node }: TestNode, audience: Audience = 'customer'): Promise<Mail[]> {
   const { events } = await node.feed.read({
     after: null,

@@ -3,7 +3,7 @@ import { fetchFrom, guest } from '#test/fixtures/shop.ts'
 import { contact, mailingShop } from './mailbox.ts'
 
 test.each([false, true])(
-  'storefront pages promise an e-mail only if SMTP is configured (configured: %s)',
+  'storefront pages promise an email only if SMTP is configured (configured: %s)',
   async (isConfigured) => {
     const app = await mailingShop()
     vi.spyOn(app.node.mail, 'isConfigured').mockReturnValue(isConfigured)

@@ -1,4 +1,4 @@
-/** Pages and e-mails don't call a chargeback a refund. */
+/** Pages and emails don't call a chargeback a refund. */
 
 import { expect, test } from 'vitest'
 import { order, startCardShop, toWords } from '#test/features/gift-cards/card-shop.ts'
@@ -46,7 +46,7 @@ test('the admin does not say that a canceled order was refunded, if the bank has
   expect((await readPages())[0]).toContain('The payment has gone back to the customer.')
 })
 
-test('the sum in the e-mail about a refund leaves out chargebacks', async () => {
+test('the sum in the email about a refund leaves out chargebacks', async () => {
   const { app, change } = await start()
   await change({ to: 'shipped' })
   await change({ to: 'charged-back', reference: 'bank', amount: 4_000 })

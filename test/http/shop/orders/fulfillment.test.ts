@@ -157,7 +157,7 @@ describe('a backorder', () => {
     [0, 'all', 8],
     [7, 'part', 1],
   ])(
-    'with %i in stock is shown in the cart, the checkout, the e-mail and the admin, and hides the delivery time',
+    'with %i in stock is shown in the cart, the checkout, the email and the admin, and hides the delivery time',
     async (inStock, extent, units) => {
       const app = await mailingShop()
       await allowBackorders(app.node, 'SHIRT-S', inStock)
@@ -192,7 +192,7 @@ describe('a backorder', () => {
   )
 })
 
-test('the e-mails about a pickup order never mention shipping, and say where to pick it up', async () => {
+test('the emails about a pickup order never mention shipping, and say where to pick it up', async () => {
   const app = await mailingShop()
   const pickup = { instructions: 'Market Street 1, from 9 to 5' }
   await configure(app.node, { shippingRates: [shippingRate('Store', 0, { countries: ['*'], pickup })] })

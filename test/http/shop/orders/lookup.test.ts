@@ -1,4 +1,4 @@
-/** What somebody sees who knows only an order's number and e-mail address. */
+/** What somebody sees who knows only an order's number and email address. */
 
 import { expect, test, vi } from 'vitest'
 import { toPublicOrder } from '#http/shop/orders/public-order.ts'
@@ -24,7 +24,7 @@ async function setUp() {
   return { app, order, visitor, lookUp, token }
 }
 
-test('the lookup points to no e-mail for a return if the shop sends none', async () => {
+test('the lookup points to no email for a return if the shop sends none', async () => {
   const { lookUp } = await setUp()
   expect((await lookUp()).text).toContain(
     'such as a return, open this order in the browser in which you ordered',

@@ -13,7 +13,7 @@ function expectTexts(text: string | undefined, ...parts: string[]): void {
   for (const part of parts) expect(text).toContain(part)
 }
 
-/** Composes the e-mail about an order that no request can bring about quickly. */
+/** Composes the email about an order that no request can bring about quickly. */
 async function composeFor({ app }: TestNode, type: string, record: OrderRecord) {
   const event: ShopEvent = { number: 1, type, at: record.createdAt, subject: record.id, order: record }
   return await app.composeMail(event, 'customer')
@@ -65,7 +65,7 @@ test('the confirmation has totals, how to pay, and a link that opens the order i
   expect(copy?.text).not.toContain('token=')
 })
 
-test('each e-mail describes the order as of its own event, but asks for no money that has been paid since', async () => {
+test('each email describes the order as of its own event, but asks for no money that has been paid since', async () => {
   const app = await mailingShop()
   const { orders } = app.node
   const { id } = await order(app)
@@ -104,7 +104,7 @@ test('each e-mail describes the order as of its own event, but asks for no money
   expectTexts(goodwill, 'refunded $1.00', 'In total, we’ve refunded $54.90')
 })
 
-test('the cancellation e-mail gives the reason, and the e-mail about a later payment promises a refund instead of a parcel', async () => {
+test('the cancellation email gives the reason, and the email about a later payment promises a refund instead of a parcel', async () => {
   const app = await mailingShop()
   const { id, user } = await order(app)
   await app.node.orders.cancel(user, id)
@@ -124,7 +124,7 @@ test('the cancellation e-mail gives the reason, and the e-mail about a later pay
   expectTexts(expired?.text, 'didn’t receive your payment in time')
 })
 
-test('a credit that clears an order’s balance sends no “payment received” e-mail', async () => {
+test('a credit that clears an order’s balance sends no “payment received” email', async () => {
   const app = await mailingShop()
   const { id } = await order(app)
   await app.node.orders.change(id, { to: 'paid', reference: 'short', amount: 11_200 })
@@ -144,7 +144,7 @@ test('the order confirmation and the shipping notice have the instructions for t
   for (const { text } of onDelivery) expect(text).toContain('Please pay $112.80 when you receive')
 })
 
-test('a refused order sends an e-mail only if the refusal came after the checkout had responded', async () => {
+test('a refused order sends an email only if the refusal came after the checkout had responded', async () => {
   const app = await mailingShop()
   const refused = await order(app, { discountCode: 'UNKNOWN' })
   const late = { ...refused, isRefusedLate: true } as const
@@ -160,7 +160,7 @@ test('a refused order sends an e-mail only if the refusal came after the checkou
   )
 })
 
-test('if an order’s email field is empty or is not a single address, only the merchant gets an e-mail', async () => {
+test('if an order’s email field is empty or is not a single address, only the merchant gets an email', async () => {
   const app = await mailingShop()
   const { email: _email, ...address } = contact
   await order(app, { contact: address })
@@ -176,7 +176,7 @@ test('if an order’s email field is empty or is not a single address, only the 
   ])
 })
 
-test('e-mails to an erased customer have no order link while the order is open, and stop once it is closed', async () => {
+test('emails to an erased customer have no order link while the order is open, and stop once it is closed', async () => {
   const app = await mailingShop()
   const { id } = await order(app)
   await fetchFrom(app, '/api/admin/erasures', { headers: asAdmin, json: { email: contact.email } })
@@ -187,7 +187,7 @@ test('e-mails to an erased customer have no order link while the order is open, 
   expect(JSON.stringify(await readMails(app, 'merchant'))).not.toMatch(/Lovelace|ada@/)
 })
 
-test('an e-mail does not mistake a refund for an expiry, or an unrelated change for a new tracking number', async () => {
+test('an email does not mistake a refund for an expiry, or an unrelated change for a new tracking number', async () => {
   const app = await mailingShop()
   const placed = await order(app)
   const entry = { at: placed.createdAt, by: 'system', amount: placed.total } as const
@@ -201,7 +201,7 @@ test('an e-mail does not mistake a refund for an expiry, or an unrelated change 
   ).toBeNull()
 })
 
-test('the customer gets an e-mail about a failed refund, unless staff withdrew it or another refund replaced it', async () => {
+test('the customer gets an email about a failed refund, unless staff withdrew it or another refund replaced it', async () => {
   const app = await mailingShop()
   const placed = await order(app)
   const compose = (by: 'system' | 'admin') => {
@@ -218,7 +218,7 @@ test('the customer gets an e-mail about a failed refund, unless staff withdrew i
   expect(await compose('system')).toBeNull()
 })
 
-test('a gateway’s refund that may duplicate one recorded by staff sends no second e-mail', async () => {
+test('a gateway’s refund that may duplicate one recorded by staff sends no second email', async () => {
   const app = await mailingShop()
   const placed = await order(app)
   const entry = { kind: 'refunded', at: placed.createdAt, by: 'system', amount: 500 } as const
@@ -227,7 +227,7 @@ test('a gateway’s refund that may duplicate one recorded by staff sends no sec
   expect(await composeFor(app, 'order.refunded', { ...refunded, holds: ['possible-duplicate'] })).toBeNull()
 })
 
-test('a product’s uploaded photo appears beside its item on the order page, and as an attachment of the e-mail', async () => {
+test('a product’s uploaded photo appears beside its item on the order page, and as an attachment of the email', async () => {
   const app = await mailingShop()
   const png = await sharp({ create: { width: 400, height: 200, channels: 3, background: 'red' } })
     .png()

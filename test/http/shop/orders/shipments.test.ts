@@ -17,7 +17,7 @@ async function listMails(app: TestNode, subject: RegExp) {
   return (await readMails(app)).filter((mail) => subject.test(mail.subject))
 }
 
-test('each shipment has its own e-mail and packing slip, and only the first asks for payment on delivery', async () => {
+test('each shipment has its own email and packing slip, and only the first asks for payment on delivery', async () => {
   const app = await mailingShop()
   const { id } = await order(app, onDelivery)
   const first = { reference: 'a', lines: one, carrier: 'UPS', tracking: '1Z1' }

@@ -51,7 +51,7 @@ test('only an HTTP URL without credentials counts as a tracking link, and a link
     expect(trackingUrl({ tracking })).toBeNull()
 })
 
-test('the shipping e-mail links to a known carrier’s tracking page, or to the link that staff entered', async () => {
+test('the shipping email links to a known carrier’s tracking page, or to the link that staff entered', async () => {
   const app = await mailingShop()
   const ship = async (json: object) => {
     const { id } = await order(app, onDelivery)

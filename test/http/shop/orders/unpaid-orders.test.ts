@@ -49,7 +49,7 @@ test('the limit on unpaid orders counts per IPv4 address or IPv6 /48, across all
   expect(clients).toEqual(Array(4).fill({ client: expect.stringMatching(/^[\w-]{16}$/) }))
 })
 
-test('password resets and orders without tracked stock both record the client’s hashed IP address, for the limits on e-mail', async () => {
+test('password resets and orders without tracked stock both record the client’s hashed IP address, for the limits on email', async () => {
   const { app } = await stockedShop()
   const { id } = (await (await fillCart(app, { LAMP: 1 })).order()).json
   const json = { email: 'ada@example.org' }
@@ -116,7 +116,7 @@ test('an out-of-stock refusal reveals the quantity only if it is low, and a refu
   expect(text).not.toContain('id="adjust"')
 })
 
-test('that an e-mail address has already used a once-per-customer code is revealed only by placing a valid order, never by a quote', async () => {
+test('that an email address has already used a once-per-customer code is revealed only by placing a valid order, never by a quote', async () => {
   const { app } = await stockedShop()
   await putCode(app.node, 'ONCE', { isOncePerCustomer: true })
   const choices = { discountCode: 'ONCE', contact: { email: ada.email } }

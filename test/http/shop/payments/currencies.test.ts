@@ -90,7 +90,7 @@ test('a cart that can’t be paid on delivery leads to a currency that has a ban
   expect(shopper.text).not.toContain('can’t be paid')
 })
 
-test('a transfer in złoty has the złoty account in the API, the e-mail and the invoice, and no QR code', async () => {
+test('a transfer in złoty has the złoty account in the API, the email and the invoice, and no QR code', async () => {
   const app = await mailingShop()
   await app.node.currency.put({ ...zloty, account: polish })
   const bankTransfer = { enabled: true, instructions: '', account: main }

@@ -1,4 +1,4 @@
-/** A page or an e-mail asks for money only while it is due, and says how to pay. */
+/** A page or an email asks for money only while it is due, and says how to pay. */
 
 import { describe, expect, test, vi } from 'vitest'
 import type { ShopEvent } from '#node/api.ts'

@@ -121,7 +121,7 @@ test('the reminder’s cancel button does not cancel an order that has been paid
   expect((await shopper.open('/cart')).text).not.toContain('S-000001')
 })
 
-test('a visitor who only types the same e-mail address at checkout is not shown the unpaid order', async () => {
+test('a visitor who only types the same email address at checkout is not shown the unpaid order', async () => {
   const app = await openShop()
   const id = await leaveStripe(new Shopper(app))
   const other = new Shopper(app)

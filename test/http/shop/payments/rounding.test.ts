@@ -39,7 +39,7 @@ async function start(price = 4_255, prepare: (app: TestNode) => Promise<object> 
   return { app, id, account, call, read, listRefunds }
 }
 
-test('a total of 12.765 is paid in full with 12.760, and its customer gets no e-mail about a change', async () => {
+test('a total of 12.765 is paid in full with 12.760, and its customer gets no email about a change', async () => {
   const { app, account, read } = await start()
   expect(account.sessions).toMatchObject([{ amount_total: 12_760, currency: 'kwd' }])
   expect(await read()).toMatchObject({ status: 'paid', paid: kwd(12_760), credited: kwd(5), balance: kwd(0) })

@@ -163,7 +163,7 @@ test('the refund form refunds once, and a failed refund can be sent again from t
   expect((await submit(path, { ...again, key: 'another-tab' })).status).toBe(409)
   await expect.poll(read).toMatchObject({ refunded: { amount: 1_000 }, balance: { amount: 0 } })
   expect(account.refunds).toHaveLength(1)
-  // A later debt does not reopen the failure, whose e-mail is still listed.
+  // A later debt does not reopen the failure, whose email is still listed.
   await app.node.orders.change(id as OrderId, { to: 'credited', amount: 500 })
   expect((await admin(path)).text).not.toContain('has not received this money')
   expect((await admin('/admin')).text).not.toContain('failed. Try again')
@@ -183,7 +183,7 @@ test('a refund that is refused because of a dispute is not to be sent another wa
   expect((await admin('/admin')).text).not.toContain('failed. Try again')
 })
 
-test('a lost dispute makes the order unpaid and a later win makes it paid again, and neither sends a refund e-mail', async () => {
+test('a lost dispute makes the order unpaid and a later win makes it paid again, and neither sends a refund email', async () => {
   const { account, app, id, admin, read, pay, deliver } = await start({}, { email: 'ada@example.org' })
   await pay()
   const payment = (await app.node.orders.get(id as OrderId)).order.history.at(-1)!.reference!
@@ -264,7 +264,7 @@ test.for([
   { first: 'lamp', sequence: [0, 1] },
   { first: 'goodwill', sequence: [1, 0] },
 ])(
-  'if two refunds of the same amount are pending and the one for the $first succeeds first, each e-mail names its own items',
+  'if two refunds of the same amount are pending and the one for the $first succeeds first, each email names its own items',
   async ({ sequence }) => {
     const { account, app, id, pay, deliver, read } = await start({}, { email: 'ada@example.org' })
     await pay()
@@ -282,7 +282,7 @@ test.for([
     }
     const mails = (await readMails(app)).filter(({ subject }) => /refund/i.test(subject))
     const named = mails.map(({ text }) => (/lamp/i.test(text) ? 0 : 1))
-    expect(named, 'the refund that each e-mail describes').toEqual(sequence)
+    expect(named, 'the refund that each email describes').toEqual(sequence)
     expect(JSON.stringify(await read()), 'the API').not.toContain('"request"')
   },
 )

@@ -44,7 +44,7 @@ test('the PNG of a transfer’s QR code matches its matrix and has a margin, and
   expect(createTransferQr(way, 'CHF')).toBeNull()
 })
 
-test('the order page, e-mail, API and invoice all show the bank account, and the order search finds the payment reference', async () => {
+test('the order page, email, API and invoice all show the bank account, and the order search finds the payment reference', async () => {
   const { app } = await startShop({
     nodeConfig: { currency: 'EUR' },
     http: { publicUrl: 'https://shop.example' },

@@ -17,7 +17,7 @@ async function createKey(app: TestNode, role: string) {
 
 const otherBank = { 'pay.transferText': 'Please pay to Other Bank.' }
 
-test('only an owner can change the storefront and e-mail texts that tell shoppers where to pay', async () => {
+test('only an owner can change the storefront and email texts that tell shoppers where to pay', async () => {
   const { app } = await startPricedShop()
   const manager = await createKey(app, 'manager')
   const owner = await createKey(app, 'operator')

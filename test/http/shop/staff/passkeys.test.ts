@@ -16,7 +16,7 @@ async function hireWithPasskey(app: TestNode, name: string, role: string) {
   return { ...person, passkey }
 }
 
-/** Returns the token in the reset e-mail, which is empty if it has no link. */
+/** Returns the token in the reset email, which is empty if it has no link. */
 async function requestReset(app: TestNode, name: string): Promise<string> {
   vi.spyOn(app.node.mail, 'isConfigured').mockReturnValue(true)
   const sent = vi.spyOn(app.node.mail, 'sendOnce').mockResolvedValue(true).mockClear()

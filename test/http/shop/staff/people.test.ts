@@ -212,7 +212,7 @@ test('guessing staff passwords doesn’t reveal which addresses exist, writes no
   expect((await guess('Ada', password, '203.0.113.2')).status).toBe(303)
 })
 
-test('password reset e-mails are limited per hour, and using one link ends the person’s sessions and other links', async () => {
+test('password reset emails are limited per hour, and using one link ends the person’s sessions and other links', async () => {
   const { app, cluster } = await startShop()
   cluster.network.hasSmtp = () => true
   await vi.waitFor(() => expect(app.node.mail.isOn()).toBe(true), waitMs)

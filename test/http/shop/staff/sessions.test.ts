@@ -220,7 +220,7 @@ test('a person with a passkey must confirm sensitive changes with it, and requir
   expect(await isLoggedIn(await AdminClient.at(app))).toBe(true)
 })
 
-test('all owners get an e-mail about each sensitive change, including an owner whom the change removes', async () => {
+test('all owners get an email about each sensitive change, including an owner whom the change removes', async () => {
   const { app } = await startShop()
   const [, bo] = [
     await hire(app, 'Ada', 'owner'),

@@ -8,7 +8,7 @@ import type { Host } from '#test/sim/machines/host.ts'
 import { dayMs } from '#util/durations.ts'
 
 const afterMs = 10_000
-/** Long enough for any e-mail that a change causes, or that must not come. */
+/** Long enough for any email that a change causes, or that must not come. */
 const settleMs = 3 * afterMs
 const monitor = 'https://monitor.test/ping/secret'
 
@@ -30,7 +30,7 @@ async function begin(nodes = 3, owners = ['ada@example.test']) {
   await cluster.runFor(afterMs)
   const smtp = network.mailServer
   let seen = 0
-  /** Runs the cluster, and returns the subjects of the e-mails that are new. */
+  /** Runs the cluster, and returns the subjects of the emails that are new. */
   const settle = async (durationMs = settleMs): Promise<string[]> => {
     await cluster.runFor(durationMs)
     const mails = smtp.mails.slice(seen)
@@ -43,7 +43,7 @@ async function begin(nodes = 3, owners = ['ada@example.test']) {
 
 const listKinds = ({ api }: Host): string[] => api.cluster.health().troubles.map(({ kind }) => kind)
 
-test('a dead host causes one alert e-mail, even if the other nodes restart, and one more e-mail when it is back', async () => {
+test('a dead host causes one alert email, even if the other nodes restart, and one more email when it is back', async () => {
   const { cluster, smtp, settle, n1, n2, n3 } = await begin()
   n3.kill()
   expect(await settle(afterMs - 1_000)).toEqual([])
@@ -58,7 +58,7 @@ test('a dead host causes one alert e-mail, even if the other nodes restart, and 
   expect(await settle()).toEqual(['Resolved: n3 is dead'])
 })
 
-test('the last node of a cluster that has lost its quorum e-mails the owner, and sends a reminder a day later', async () => {
+test('the last node of a cluster that has lost its quorum emails the owner, and sends a reminder a day later', async () => {
   const { cluster, smtp, settle, n1, n2 } = await begin()
   for (const host of [n1, n2]) host.kill()
   expect(await settle()).toEqual(['Alert: Orders are waiting: 1 of 3 voters is alive (and 1 more)'])
@@ -69,7 +69,7 @@ test('the last node of a cluster that has lost its quorum e-mails the owner, and
   expect(await settle()).toEqual([expect.stringMatching(/^Reminder: Orders are waiting/)])
 })
 
-test('a rolling restart causes no alert e-mail, and the heartbeats to the monitor continue without duplicates', async () => {
+test('a rolling restart causes no alert email, and the heartbeats to the monitor continue without duplicates', async () => {
   const { cluster, pings, settle } = await begin()
   for (const host of cluster.hosts) {
     await cluster.run(host.stop())
@@ -84,7 +84,7 @@ test('a rolling restart causes no alert e-mail, and the heartbeats to the monito
 })
 
 test.each([1, 3])(
-  'when n%i is partitioned off, each side sends its own alert, and only one e-mail reports the resolution',
+  'when n%i is partitioned off, each side sends its own alert, and only one email reports the resolution',
   async (number) => {
     const { cluster, settle } = await begin()
     cluster.isolate(cluster.host(`n${number}`))
@@ -125,7 +125,7 @@ test('while an alert can’t be sent because the SMTP server is down, heartbeats
   expect(countPings()).toBeGreaterThan(0)
 })
 
-test('a problem that began and ended during an SMTP outage is reported in a single “Resolved” e-mail', async () => {
+test('a problem that began and ended during an SMTP outage is reported in a single “Resolved” email', async () => {
   const { smtp, settle, n3 } = await begin()
   smtp.isDown = true
   n3.kill()
@@ -164,7 +164,7 @@ test('if the SMTP server refuses to relay, the alert still reaches an owner at t
   expect(smtp.mails.map(({ to }) => to)).toEqual(['bo@local.test'])
 })
 
-test('if no node can send e-mail, a lasting problem is logged, and heartbeats to the monitor stop until it ends', async () => {
+test('if no node can send email, a lasting problem is logged, and heartbeats to the monitor stop until it ends', async () => {
   const { cluster, countPings, settle, n3 } = await begin()
   cluster.network.hasSmtp = () => false
   n3.kill()
@@ -204,7 +204,7 @@ test('a failing heartbeat to the monitor causes an alert that reveals no part of
   expect(shown).not.toMatch(/monitor\.test|ping\/secret/)
 })
 
-test('if the SMTP server is down and order e-mails are waiting, the status reports that, and heartbeats to the monitor stop', async () => {
+test('if the SMTP server is down and order emails are waiting, the status reports that, and heartbeats to the monitor stop', async () => {
   const { cluster, smtp, countPings, n1 } = await begin(1)
   smtp.isDown = true
   await sell(cluster)

@@ -1,4 +1,4 @@
-/** When the owners get an e-mail, for troubles that come and go as a script says. */
+/** When the owners get an email, for troubles that come and go as a script says. */
 
 import { expect, test } from 'vitest'
 import type { Notice } from '#node/ops/alerts/messages.ts'
@@ -16,7 +16,7 @@ function issue(kind: HealthIssue['kind'], ...nodes: string[]): HealthIssue {
   return { kind, nodes, sentence: `${[...nodes, kind].join(' ')}. Orders continue.`, remedy: `Fix ${kind}.` }
 }
 
-/** Returns the e-mails of so many minutes, each with its minute. `script` returns the issues at a minute. */
+/** Returns the emails of so many minutes, each with its minute. `script` returns the issues at a minute. */
 function play(minutes: number, script: (minute: number) => (HealthIssue | false)[]) {
   const tracker = createTroubleTracker(afterMs)
   const mails: { line: string; text: string; html: string }[] = []
@@ -34,7 +34,7 @@ function play(minutes: number, script: (minute: number) => (HealthIssue | false)
   return { mails, lines: mails.map(({ line }) => line) }
 }
 
-test('a problem causes an alert after five minutes, a reminder every day, and an e-mail when it has ended', () => {
+test('a problem causes an alert after five minutes, a reminder every day, and an email when it has ended', () => {
   const { mails, lines } = play(4_000, (minute) => [minute < 3_000 && issue('dead', 'n2')])
   expect(lines).toEqual([
     '5 Alert: n2 dead',
@@ -47,7 +47,7 @@ test('a problem causes an alert after five minutes, a reminder every day, and an
   expect(mails[0]!.html).toContain('Kiln &#60;&#38;&#62; Co needs your attention.')
 })
 
-test('a rolling restart of many nodes, a new host that is copying data, and brief recurring overloads cause no e-mail', () => {
+test('a rolling restart of many nodes, a new host that is copying data, and brief recurring overloads cause no email', () => {
   const { lines } = play(300, (minute) => [
     minute < 100 && issue('stopped', `n${Math.floor(minute / 4)}`),
     minute < 25 && issue('replicating', 'n26'),
@@ -76,7 +76,7 @@ test('the third alert for a problem that keeps returning stays open until the pr
   ])
 })
 
-test('problems that begin or end close together share one e-mail, and a later problem gets its own', () => {
+test('problems that begin or end close together share one email, and a later problem gets its own', () => {
   const { mails, lines } = play(200, (minute) => [
     minute < 50
       ? minute >= 20
@@ -101,7 +101,7 @@ test('damage to the backup causes an alert even if it is repaired immediately', 
   expect(lines).toEqual(['5 Alert: backup-repaired', '65 Resolved: backup-repaired'])
 })
 
-test('a reported problem causes no immediate second alert if the node adopts another node’s latest alert e-mail that doesn’t list it, as after a partition', () => {
+test('a reported problem causes no immediate second alert if the node adopts another node’s latest alert email that doesn’t list it, as after a partition', () => {
   const tracker = createTroubleTracker(afterMs)
   const present = new Set(['down n3'])
   for (const open of [[], [], ['down n3']]) tracker.observe(present, open, afterMs)

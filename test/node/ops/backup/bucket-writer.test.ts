@@ -109,7 +109,7 @@ test('an idle shop stays healthy and writes nothing to the bucket, even after al
   expect((await restore(bucket, { checksAll: true })).orders).toBe(2)
 })
 
-test('saving the progress of the e-mail queue causes no upload to the bucket', async () => {
+test('saving the progress of the email queue causes no upload to the bucket', async () => {
   const { cluster, bucket } = await startShop(1)
   const writes = [...bucket.writes]
   const checkpoint = { revision: 0, writer: 'test', readers: [] }

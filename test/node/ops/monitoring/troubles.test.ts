@@ -87,7 +87,7 @@ test.each([
   { response: { failedAt: 'recipient', status: 450, text: '450 4.1.2 no such domain' }, isTrouble: false },
   { response: { failedAt: 'message', status: 554, text: '554 sending is paused' }, isTrouble: true },
 ] as const)(
-  'e-mails that the SMTP server refuses with $response.text are reported as a health issue: $isTrouble',
+  'emails that the SMTP server refuses with $response.text are reported as a health issue: $isTrouble',
   async ({ response, isTrouble }) => {
     const cluster = await stockedCluster(1, { alertAfterMs })
     const host = cluster.host('n1')
@@ -96,9 +96,9 @@ test.each([
     await cluster.run(
       host.api.settings.update(mailSetting, (old) => ({ ...old, senderAddress: 'a@shop.test' })),
     )
-    await cluster.poll('e-mail is on', () => host.api.mail.isOn())
+    await cluster.poll('email is on', () => host.api.mail.isOn())
     for (let count = 0; count < 3; count += 1) await sell(cluster)
-    await cluster.poll('e-mails fail', () => host.api.mail.counts().failingMs > 2 * alertAfterMs)
+    await cluster.poll('emails fail', () => host.api.mail.counts().failingMs > 2 * alertAfterMs)
     expect(listKinds(host).includes('mail-failing')).toBe(isTrouble)
   },
 )

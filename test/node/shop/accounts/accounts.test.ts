@@ -64,7 +64,7 @@ describe('guests', () => {
 })
 
 describe('accounts', () => {
-  test('an e-mail address identifies the same account on every node, regardless of case and surrounding spaces', async () => {
+  test('an email address identifies the same account on every node, regardless of case and surrounding spaces', async () => {
     const cluster = await startCluster({ nodes: 2 })
     const [one, two] = cluster.hosts.map(({ api }) => api.users) as [Users, Users]
     const { user } = await cluster.run(one.register({ email: ' Ada@Example.test ', password, name: ' Ada ' }))
@@ -77,7 +77,7 @@ describe('accounts', () => {
     expect((await cluster.run(two.describe(user.id))).user).toEqual(user)
   })
 
-  test('an e-mail address is the same whether its accented letters are composed or decomposed in Unicode', async () => {
+  test('an email address is the same whether its accented letters are composed or decomposed in Unicode', async () => {
     const { cluster, users } = await begin()
     await cluster.run(users.register({ email: 'rene\u0301@example.test', password }))
     await expect(
@@ -115,7 +115,7 @@ describe('accounts', () => {
     expect((await cluster.run(users.logIn({ email: input.email, password }))).user).toEqual(user)
   })
 
-  test('a registration with an invalid e-mail address is rejected before anything is proposed to the log', async () => {
+  test('a registration with an invalid email address is rejected before anything is proposed to the log', async () => {
     const { cluster, users } = await begin()
     const run = vi.spyOn(cluster.host('n1').parts.log, 'propose')
     for (const wrong of ['x', `${'x'.repeat(260)}@example.test`]) {
@@ -126,7 +126,7 @@ describe('accounts', () => {
     expect(run.mock.calls).toEqual([])
   })
 
-  test('a login with an unknown e-mail address fails in the same way as one with a wrong password', async () => {
+  test('a login with an unknown email address fails in the same way as one with a wrong password', async () => {
     const { cluster, users } = await begin()
     await cluster.run(users.register({ email, password }))
     const verify = vi.spyOn(cluster.host('n1').parts.hasher, 'verify')
@@ -191,7 +191,7 @@ describe('account changes', () => {
     expect(outcomes).toMatchObject([{ status: 'fulfilled' }, { reason: { code: 'conflict' } }])
   })
 
-  test('deleting an account requires its password, and makes its e-mail address available again', async () => {
+  test('deleting an account requires its password, and makes its email address available again', async () => {
     const { cluster, users, erasures } = await begin(2)
     const { user } = await cluster.run(users.register({ email, password }))
     await expect(

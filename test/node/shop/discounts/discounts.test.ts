@@ -148,7 +148,7 @@ test('an order is refused if its code is not yet valid, expired or disabled, or 
 describe('a once-per-customer code', () => {
   const once = { isOncePerCustomer: true }
 
-  test('the same guest session or e-mail address, in any capitalization, can’t use the code again until the first order is canceled', async () => {
+  test('the same guest session or email address, in any capitalization, can’t use the code again until the first order is canceled', async () => {
     const shop = await startShop(once)
     expect(await shop.outcome()).toBe('email-required')
     const first = await shop.order(undefined, 'ada@example.org')
@@ -169,7 +169,7 @@ describe('a once-per-customer code', () => {
     )
   })
 
-  test('an account that has used the code can’t use it again, even by logging out and ordering with its e-mail address', async () => {
+  test('an account that has used the code can’t use it again, even by logging out and ordering with its email address', async () => {
     const shop = await startShop(once)
     const account = await shop.register('ada@example.org')
     await shop.pay(await shop.order(account))
@@ -177,7 +177,7 @@ describe('a once-per-customer code', () => {
     expect(await shop.outcome(undefined, 'Ada@example.org')).toBe('already-used')
   })
 
-  test('somebody else’s unpaid order with a customer’s e-mail address does not use up that customer’s code', async () => {
+  test('somebody else’s unpaid order with a customer’s email address does not use up that customer’s code', async () => {
     const shop = await startShop(once)
     const { user: guest } = await shop.order(undefined, 'ada@example.org')
     expect(await shop.outcome(guest, 'other@example.org')).toBe('already-used')
@@ -250,7 +250,7 @@ test('concurrent updates of the settings at two nodes both take effect', async (
   })
 })
 
-test('an empty e-mail address does not identify a guest for a once-per-customer code', async () => {
+test('an empty email address does not identify a guest for a once-per-customer code', async () => {
   const shop = await startShop({ isOncePerCustomer: true })
   const outcomes = [await shop.outcome(undefined, ''), await shop.outcome(undefined, '')]
   expect(outcomes).toEqual(['email-required', 'email-required'])

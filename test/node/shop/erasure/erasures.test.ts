@@ -17,7 +17,7 @@ import type { OrderId, UserId } from '#util/ids.ts'
 const email = 'ada@example.test'
 const password = 'correct horse'
 
-/** Returns the databases that contain the e-mail address, labeled like `n1 log`. */
+/** Returns the databases that contain the email address, labeled like `n1 log`. */
 function findAddress(cluster: SimulatedCluster): string[] {
   return cluster.hosts.flatMap(({ name, stores }) =>
     Object.entries(stores.serialize())
@@ -48,7 +48,7 @@ async function read(cluster: SimulatedCluster, id: OrderId): Promise<OrderRecord
   return (await cluster.run(cluster.host('n1').api.orders.get(id))).order
 }
 
-test('when staff erase an e-mail address, its account, guests and orders are erased and nothing else, even on a member that was down', async () => {
+test('when staff erase an email address, its account, guests and orders are erased and nothing else, even on a member that was down', async () => {
   const cluster = await stockedCluster(4, { eligible: 3 })
   const { api } = cluster.host('n1')
   const linked = cluster.guest()
@@ -137,7 +137,7 @@ test('a former primary that discards its Raft log after an erasure restarts the 
   await cluster.waitFor('it votes again', () => cluster.voters().includes(former.name))
 })
 
-test('erasing an e-mail address removes it from another account’s cart, where a refused or delayed order had stored it as the contact', async () => {
+test('erasing an email address removes it from another account’s cart, where a refused or delayed order had stored it as the contact', async () => {
   const customer = await newCustomer(2)
   const { cluster, home } = customer
   cluster.mayLog = /Orders are waiting/
@@ -179,7 +179,7 @@ test('a restore repeats the erasures made since the backup, but an order that is
 })
 
 test.each(['previous', 'current'])(
-  'after an account changed its e-mail address, erasing the %s address purges the old address from all files',
+  'after an account changed its email address, erasing the %s address purges the old address from all files',
   async (which) => {
     const cluster = await stockedCluster(3)
     const { users, erasures } = cluster.host('n1').api

@@ -1,4 +1,4 @@
-/** The erasure of personal records and queued e-mails. No node has the declaration of their kind. */
+/** The erasure of personal records and queued emails. No node has the declaration of their kind. */
 
 import { expect, test, vi, onTestFinished } from 'vitest'
 import { z } from 'zod'
@@ -90,7 +90,7 @@ test('a deleted personal record is purged from the files by the next erasure or 
   expect(await findAfterPurge(cluster, 'bob@example.org')).toEqual([])
 })
 
-test('deleting an account erases the personal records of its e-mail address only if the address is verified', async () => {
+test('deleting an account erases the personal records of its email address only if the address is verified', async () => {
   const cluster = await stockedCluster(1)
   const { api, stores } = cluster.primary!
   const password = 'correct horse'

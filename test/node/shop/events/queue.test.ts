@@ -16,7 +16,7 @@ import { memoryStores } from '#test/fixtures/stores.ts'
 
 const { connectionsMax } = webhookPolicy
 const policies = [
-  ['e-mails', mailPolicy],
+  ['emails', mailPolicy],
   ['webhooks', webhookPolicy],
 ] as const
 
@@ -156,7 +156,7 @@ test('a delivery checkpoint with an outdated revision is ignored, and one that s
   expect(rows.after(0, 9).length).toBe(0)
 })
 
-/** Returns when an e-mail is first dropped while every attempt has this outcome, or null. */
+/** Returns when an email is first dropped while every attempt has this outcome, or null. */
 function findDropTimeMs(outcome: DeliveryOutcome): number | null {
   const queue = createQueue('ab', mailPolicy)
   for (let nowMs = 1; nowMs < 2 * longRetryWindowMs; nowMs += retryWindowMs / 6)
@@ -165,12 +165,12 @@ function findDropTimeMs(outcome: DeliveryOutcome): number | null {
   return null
 }
 
-test('an e-mail is never dropped while the server is down, is dropped after two weeks if the server rejects all e-mails, and after three days if it is rate-limited', () => {
+test('an email is never dropped while the server is down, is dropped after two weeks if the server rejects all emails, and after three days if it is rate-limited', () => {
   const times = (['unavailable', 'rejected', 'held'] as const).map(findDropTimeMs)
   expect(times).toEqual([null, longRetryWindowMs, retryWindowMs])
 })
 
-test('an e-mail is dropped after the server has rejected it for three days, not counting an earlier outage', () => {
+test('an email is dropped after the server has rejected it for three days, not counting an earlier outage', () => {
   const queue = createQueue('a', mailPolicy)
   const attempt = (outcome: DeliveryOutcome, nowMs: number) =>
     queue.recordOutcome(queue.next(nowMs)!, outcome, nowMs, 0)
@@ -183,7 +183,7 @@ test('an e-mail is dropped after the server has rejected it for three days, not 
   expect(queue.progress()).toMatchObject({ deferredCount: 0, failingSinceMs: 0, dropped: [{ event: 1 }] })
 })
 
-test('skipping an event that has no e-mail does not count as the SMTP server having recovered', () => {
+test('skipping an event that has no email does not count as the SMTP server having recovered', () => {
   const queue = createQueue('ab', mailPolicy)
   due(queue, 1)
   queue.recordOutcome(1, 'unavailable', 1, 0)
@@ -201,7 +201,7 @@ test.each(policies)(
   },
 )
 
-test('a password reset does not wait for a deferred e-mail about the same account', () => {
+test('a password reset does not wait for a deferred email about the same account', () => {
   expect(due(createQueue('aa', mailPolicy, 'account.password-forgotten'), 1)).toEqual([1, 2])
 })
 

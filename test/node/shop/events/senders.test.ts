@@ -19,7 +19,7 @@ async function openShop(nodes: number, connectionsMax: number | null = null) {
   cluster.network.mailServer.connectionsMax = connectionsMax
   cluster.network.hasSmtp = () => true
   await cluster.run(primary.api.settings.update(mailSetting, () => addresses))
-  await cluster.waitFor('e-mail is on', () => cluster.up.every(({ api }) => api.mail.isConfigured()))
+  await cluster.waitFor('email is on', () => cluster.up.every(({ api }) => api.mail.isConfigured()))
   const others = cluster.up.filter((host) => host !== primary)
   return { cluster, primary, others, mails: cluster.network.mailServer.mails }
 }
@@ -33,7 +33,7 @@ async function order(cluster: SimulatedCluster, primary: Host, email = 'ada@sim.
 
 /**
  * Calls `interrupt` once, at the first sender that gets to this step, which then waits for `delayMs`.
- * The merchant gets no e-mails.
+ * The merchant gets no emails.
  */
 function interceptOnce(
   hosts: readonly Host[],
@@ -59,7 +59,7 @@ function interceptOnce(
   }
 }
 
-/** Places 36 orders whose e-mails take half a second each, and only start when all are placed. */
+/** Places 36 orders whose emails take half a second each, and only start when all are placed. */
 async function startSale({ cluster, primary }: Awaited<ReturnType<typeof openShop>>) {
   const start = Promise.withResolvers<void>()
   const running = new Map<string, number>()
@@ -82,7 +82,7 @@ async function startSale({ cluster, primary }: Awaited<ReturnType<typeof openSho
   return peaks
 }
 
-test('the e-mails of a burst of orders are spread over all members other than the primary, within the SMTP connection limit', async () => {
+test('the emails of a burst of orders are spread over all members other than the primary, within the SMTP connection limit', async () => {
   const shop = await openShop(6)
   const peaks = await startSale(shop)
   await shop.cluster.waitFor('all have arrived', () => shop.mails.length === 72)
@@ -90,7 +90,7 @@ test('the e-mails of a burst of orders are spread over all members other than th
   expect(peaks.values().reduce((sum, peak) => sum + peak)).toBe(smtpConnections.standard)
 })
 
-test('a connection limit set in the SMTP URL is respected even if e-mails are slow', async () => {
+test('a connection limit set in the SMTP URL is respected even if emails are slow', async () => {
   const { cluster, primary } = await openShop(3, 3)
   let startedCount = 0
   for (const host of cluster.up) host.composeMail = () => new Promise(() => void (startedCount += 1))
@@ -99,7 +99,7 @@ test('a connection limit set in the SMTP URL is respected even if e-mails are sl
   expect(startedCount).toBe(3)
 })
 
-test('a password reset e-mail does not wait behind the e-mails of a burst of orders', async () => {
+test('a password reset email does not wait behind the emails of a burst of orders', async () => {
   const shop = await openShop(3)
   const { cluster, primary, mails } = shop
   await cluster.run(primary.api.users.register({ email: 'ada@sim.test', password: 'correct horse' }))
@@ -124,7 +124,7 @@ test.for([
   { fault: 'paused', step: 'has its permit', meanwhile: 0 },
   { fault: 'cut off', step: 'has its permit', meanwhile: 1 },
 ] as const)(
-  'if the member that sends an e-mail is $fault while it $step, no e-mail is lost or reordered',
+  'if the member that sends an email is $fault while it $step, no email is lost or reordered',
   async (given) => {
     const { cluster, primary, others, mails } = await openShop(3)
     interceptOnce(others, given.step, (host) => faults[given.fault](cluster, host))
@@ -161,7 +161,7 @@ test('if the member that sends a webhook request stays cut off, another member r
   expect(types).toEqual(['order.placed', 'order.placed', 'order.paid'])
 })
 
-test('an e-mail is not sent if its recipient is erased while it is being rendered', async () => {
+test('an email is not sent if its recipient is erased while it is being rendered', async () => {
   const { cluster, primary, others, mails } = await openShop(3)
   await cluster.run(primary.api.users.register({ email: 'ada@sim.test', password: 'correct horse' }))
   interceptOnce(others, 'renders', () => void primary.api.erasures.erase('ada@sim.test'), 2_000)
@@ -171,7 +171,7 @@ test('an e-mail is not sent if its recipient is erased while it is being rendere
   expect(mails).toEqual([])
 })
 
-test('an e-mail is not sent if staff discard the waiting e-mails while it is being rendered', async () => {
+test('an email is not sent if staff discard the waiting emails while it is being rendered', async () => {
   const { cluster, primary, others, mails } = await openShop(3)
   const discard = () => void primary.api.mail.discard()
   interceptOnce(others, 'renders', discard, 2_000)
@@ -180,7 +180,7 @@ test('an e-mail is not sent if staff discard the waiting e-mails while it is bei
   expect(mails).toEqual([])
 })
 
-test('a primary that has lost its lease does not permit a sender to transmit, so the e-mail is not sent twice', async () => {
+test('a primary that has lost its lease does not permit a sender to transmit, so the email is not sent twice', async () => {
   const { cluster, primary, mails } = await openShop(5)
   const isolate = ({ id }: Host) => {
     const rest = cluster.up.map((host) => host.id).filter((other) => other !== id && other !== primary.id)
@@ -192,7 +192,7 @@ test('a primary that has lost its lease does not permit a sender to transmit, so
   expect(mails).toHaveLength(1)
 })
 
-test('members that can’t send e-mail are avoided, and the primary sends it if no other member can', async () => {
+test('members that can’t send email are avoided, and the primary sends it if no other member can', async () => {
   const { cluster, primary, others, mails } = await openShop(3)
   const [without, broken] = others as [Host, Host]
   cluster.network.hasSmtp = (node) => node !== without.name
@@ -208,7 +208,7 @@ test('members that can’t send e-mail are avoided, and the primary sends it if 
   expect(problem).toBeNull()
 })
 
-/** Makes the SMTP server refuse the e-mails of some members. */
+/** Makes the SMTP server refuse the emails of some members. */
 function refuseHosts(cluster: SimulatedCluster, isRefused: (name: string) => boolean, text: string): void {
   for (const host of cluster.up)
     host.composeMail = async (event, audience) =>
@@ -220,7 +220,7 @@ function refuseHosts(cluster: SimulatedCluster, isRefused: (name: string) => boo
 }
 
 test.for(['554 5.7.1 relay access denied', '550 Administrative prohibition', '421 go away'])(
-  'e-mails are delivered through the primary if the SMTP server refuses all other members with “%s”',
+  'emails are delivered through the primary if the SMTP server refuses all other members with “%s”',
   async (reply) => {
     const { cluster, primary, mails } = await openShop(4)
     refuseHosts(cluster, (name) => name !== primary.name, reply)
@@ -232,7 +232,7 @@ test.for(['554 5.7.1 relay access denied', '550 Administrative prohibition', '42
   },
 )
 
-test('the retries of an e-mail rotate through all members, even if they are minutes apart', () => {
+test('the retries of an email rotate through all members, even if they are minutes apart', () => {
   const [primary, ...others] = ['n1', 'n2', 'n3'] as MemberId[] as [MemberId, ...MemberId[]]
   const choice = new SenderChoice()
   const chosen = Array.from({ length: 12 }, (_, turn) => {
@@ -243,7 +243,7 @@ test('the retries of an e-mail rotate through all members, even if they are minu
   expect(chosen.slice(-3)).toEqual(['n2', 'n3', 'n1'])
 })
 
-test('when a member gets an SMTP server, the primary retries the waiting e-mails without waiting for their backoff', async () => {
+test('when a member gets an SMTP server, the primary retries the waiting emails without waiting for their backoff', async () => {
   const { cluster, primary, others, mails } = await openShop(2)
   cluster.network.hasSmtp = () => false
   await order(cluster, primary)
@@ -253,7 +253,7 @@ test('when a member gets an SMTP server, the primary retries the waiting e-mails
   expect(mails).toHaveLength(2)
 })
 
-test('a member that shuts down gracefully while it is sending causes no duplicate e-mail', async () => {
+test('a member that shuts down gracefully while it is sending causes no duplicate email', async () => {
   const { cluster, primary, others, mails } = await openShop(3)
   refuseHosts(cluster, () => false, '')
   cluster.network.mailServer.refuse = ({ senderName }) => {

@@ -1,4 +1,4 @@
-/** E-mails that the mail server keeps deferring, for example because a mailbox is full. */
+/** Emails that the mail server keeps deferring, for example because a mailbox is full. */
 
 import { expect, test } from 'vitest'
 import { mailSetting } from '#node/shop/mail/mail.ts'
@@ -7,7 +7,7 @@ import type { Host } from '#test/sim/machines/host.ts'
 import type { Sku } from '#util/ids.ts'
 import { addresses, first, order, received, status, switchOn } from './mailing-cluster.ts'
 
-test('hundreds of e-mails that the SMTP server defers delay no other e-mail, survive a failover, and are dropped after three days', async () => {
+test('hundreds of emails that the SMTP server defers delay no other email, survive a failover, and are dropped after three days', async () => {
   const cluster = await switchOn(await stockedCluster(3))
   const { mailServer } = cluster.network
   // Otherwise some of the merchant's copies are held, and given up too.

@@ -3,7 +3,7 @@ import { createMailLimiter } from '#node/shop/mail/limiter.ts'
 import { mailSetting } from '#node/shop/mail/mail.ts'
 import { dayMs, hourMs } from '#util/durations.ts'
 
-test('by default, the limiter allows 10 e-mails per mailbox in its window, and 100 per hour in total', () => {
+test('by default, the limiter allows 10 emails per mailbox in its window, and 100 per hour in total', () => {
   const limiter = createMailLimiter(dayMs)
   const send = (nowMs: number, toAddress: (index: number) => string): number =>
     Array.from({ length: 120 }, (_, index) => toAddress(index)).filter((to) =>
@@ -19,7 +19,7 @@ test('by default, the limiter allows 10 e-mails per mailbox in its window, and 1
   expect(send(dayMs, toOne)).toBe(10)
 })
 
-test('once the hourly limit of 100 e-mails is reached, up to 100 other clients can each still cause one e-mail', () => {
+test('once the hourly limit of 100 emails is reached, up to 100 other clients can each still cause one email', () => {
   const limiter = createMailLimiter(dayMs)
   let id = 0
   const send = (nowMs: number, toClient: (index: number) => string): number =>

@@ -1,7 +1,7 @@
 // @module-tag quick
 
 /**
- * Every order gets its e-mails at least once, across failovers, outages, wrong configurations and restores.
+ * Every order gets its emails at least once, across failovers, outages, wrong configurations and restores.
  */
 
 import { expect, test } from 'vitest'
@@ -13,7 +13,7 @@ import { composePlainMail } from '#test/sim/machines/mail-server.ts'
 import type { OrderId } from '#util/ids.ts'
 import { addresses, first, order, received, status, switchOn } from './mailing-cluster.ts'
 
-test('switching e-mail on sends nothing for earlier orders, but their e-mails can still be previewed', async () => {
+test('switching email on sends nothing for earlier orders, but their emails can still be previewed', async () => {
   const cluster = await stockedCluster(1)
   const old = await order(cluster)
   await switchOn(cluster)
@@ -26,7 +26,7 @@ test('switching e-mail on sends nothing for earlier orders, but their e-mails ca
   expect(next).toBeNull()
 })
 
-test('paging through e-mail previews skips and repeats none', async () => {
+test('paging through email previews skips and repeats none', async () => {
   const cluster = await stockedCluster(1)
   const placed: string[] = []
   for (let count = 0; count < 12; count += 1) placed.unshift(await order(cluster))
@@ -38,7 +38,7 @@ test('paging through e-mail previews skips and repeats none', async () => {
   expect(two.next).toBeNull()
 })
 
-test('e-mails wait while no node has an SMTP server, and a new primary then sends each exactly once', async () => {
+test('emails wait while no node has an SMTP server, and a new primary then sends each exactly once', async () => {
   const cluster = await switchOn(await stockedCluster(3))
   const before = await order(cluster)
   await cluster.runFor(3_000)
@@ -55,7 +55,7 @@ test('e-mails wait while no node has an SMTP server, and a new primary then send
   expect(await status(cluster)).toMatchObject({ problem: null })
 })
 
-test('e-mails wait for a week while the SMTP password is wrong, and are retried at once when the mail settings change', async () => {
+test('emails wait for a week while the SMTP password is wrong, and are retried at once when the mail settings change', async () => {
   const cluster = await switchOn(await stockedCluster(1))
   const { mailServer } = cluster.network
   mailServer.refuse = () => ({ failedAt: 'login', status: 535, text: '535 5.7.8 no' })
@@ -73,7 +73,7 @@ test('e-mails wait for a week while the SMTP password is wrong, and are retried 
   expect(received(cluster).toSorted()).toEqual(placed.toSorted())
 })
 
-test('an e-mail whose recipient is refused is listed as undeliverable without affecting other e-mails, and can be resent from any node', async () => {
+test('an email whose recipient is refused is listed as undeliverable without affecting other emails, and can be resent from any node', async () => {
   const cluster = await switchOn(await stockedCluster(3))
   const { mailServer } = cluster.network
   mailServer.refuse = ({ to }) =>
@@ -98,7 +98,7 @@ test('an e-mail whose recipient is refused is listed as undeliverable without af
   expect((await status(cluster)).queues[0]?.state.givenUp).toEqual([])
 })
 
-test('an old e-mail that is sent again counts as waiting only from then on', async () => {
+test('an old email that is sent again counts as waiting only from then on', async () => {
   const cluster = await switchOn(await stockedCluster(1))
   await order(cluster)
   await cluster.waitFor('it arrives', () => received(cluster).length > 0)
@@ -112,7 +112,7 @@ test('an old e-mail that is sent again counts as waiting only from then on', asy
 })
 
 test.each([1, 3])(
-  'pausing and resuming all %i nodes does not cause an e-mail to be sent twice',
+  'pausing and resuming all %i nodes does not cause an email to be sent twice',
   async (nodes) => {
     const cluster = await switchOn(await stockedCluster(nodes))
     const { network } = cluster
@@ -130,7 +130,7 @@ test.each([1, 3])(
   },
 )
 
-test('if the primary is paused and replaced, an e-mail that it sent a moment earlier is not sent again', async () => {
+test('if the primary is paused and replaced, an email that it sent a moment earlier is not sent again', async () => {
   const cluster = await switchOn(await stockedCluster(3))
   const { network } = cluster
   for (let turn = 0; turn < 3; turn += 1) {
@@ -146,7 +146,7 @@ test('if the primary is paused and replaced, an e-mail that it sent a moment ear
   expect(network.mailServer.mails).toHaveLength(6)
 })
 
-test('e-mails about unpaid orders wait at the rate limit until the order is paid, and password resets have a separate limit', async () => {
+test('emails about unpaid orders wait at the rate limit until the order is paid, and password resets have a separate limit', async () => {
   const cluster = await switchOn(await stockedCluster(1))
   const { settings, orders, users } = first(cluster).api
   const limits = { unverifiedPerAddressMax: 2, unverifiedPerHourMax: 3 }
@@ -169,7 +169,7 @@ test('e-mails about unpaid orders wait at the rate limit until the order is paid
   await cluster.run(orders.change(ids[4]!, { to: 'cancelled' }))
   expect((await settle()).toSorted()).toEqual(['a.da', 'a.da', 'ada', 'ada'])
 
-  // The payment of a confirmed order frees the limit for one that waits. The canceled order's e-mails are
+  // The payment of a confirmed order frees the limit for one that waits. The canceled order's emails are
   // dropped.
   await cluster.run(orders.change(ids[3]!, { to: 'paid', reference: 'p' }))
   await cluster.runFor(10_000)
@@ -196,7 +196,7 @@ test('a client that has exhausted the hourly limits does not delay another clien
   expect(cluster.network.mailServer.mails.filter(({ to }) => to.endsWith('@victim.test'))).toHaveLength(4)
 })
 
-test('a client that has exhausted the hourly limit does not delay the e-mail that confirms another client’s subscription', async () => {
+test('a client that has exhausted the hourly limit does not delay the email that confirms another client’s subscription', async () => {
   const cluster = await switchOn(await stockedCluster(1))
   const { settings, subscribers } = first(cluster).api
   await cluster.run(settings.update(mailSetting, () => ({ ...addresses, unverifiedPerHourMax: 2 })))
@@ -228,7 +228,7 @@ test('the hourly limit holds back the merchant’s copies of withdrawal notices,
   expect(received(cluster, 'customer@sim.test').length).toBe(3)
 })
 
-test('an e-mail that fails to render is retried', async () => {
+test('an email that fails to render is retried', async () => {
   const cluster = await switchOn(await stockedCluster(1))
   cluster.mayLog = /an item has failed/
   first(cluster).composeMail = () => Promise.reject(new Error('bug'))
@@ -240,7 +240,7 @@ test('an e-mail that fails to render is retried', async () => {
   expect(received(cluster)).toEqual([placed])
 })
 
-test('after e-mail is turned off and later on again, the e-mails that had been waiting are not sent', async () => {
+test('after email is turned off and later on again, the emails that had been waiting are not sent', async () => {
   const cluster = await switchOn(await stockedCluster(1))
   cluster.network.hasSmtp = () => false
   await order(cluster)
@@ -252,7 +252,7 @@ test('after e-mail is turned off and later on again, the e-mails that had been w
   expect(received(cluster)).toEqual([placed])
 })
 
-test('a restored shop does not send the e-mails that were waiting in its backup, and its new e-mails get new Message-IDs', async () => {
+test('a restored shop does not send the emails that were waiting in its backup, and its new emails get new Message-IDs', async () => {
   const original = await switchOn(await stockedCluster(1))
   original.network.mailServer.refuse = ({ to }) =>
     to === 'ada@sim.test' ? { failedAt: 'recipient', status: 450, text: '450 4.2.2 later' } : null
@@ -288,7 +288,7 @@ test('two shops never share a Message-ID', async () => {
   expect(ids.size).toBe(4)
 })
 
-test('an e-mail whose attachment fails to render is retried, and delays no other e-mail', async () => {
+test('an email whose attachment fails to render is retried, and delays no other email', async () => {
   const cluster = await switchOn(await stockedCluster(1))
   cluster.mayLog = /an item has failed/
   let render: MailDocument['render'] = () => Promise.reject(new Error('bug'))
@@ -299,8 +299,8 @@ test('an e-mail whose attachment fails to render is retried, and delays no other
   }
   const stuck = await order(cluster, 'bob@sim.test')
   const other = await order(cluster)
-  await cluster.waitFor('the other e-mail has arrived', () => received(cluster).includes(other))
+  await cluster.waitFor('the other email has arrived', () => received(cluster).includes(other))
   expect(received(cluster, 'bob@sim.test')).toEqual([])
   render = async () => [{ filename: 'a.pdf', contentType: 'application/pdf', content: new Uint8Array(1) }]
-  await cluster.waitFor('the e-mail has arrived', () => received(cluster, 'bob@sim.test').includes(stuck))
+  await cluster.waitFor('the email has arrived', () => received(cluster, 'bob@sim.test').includes(stuck))
 })

@@ -1,4 +1,4 @@
-/** Helpers for a simulated cluster that sends e-mails. */
+/** Helpers for a simulated cluster that sends emails. */
 
 import { mailSetting } from '#node/shop/mail/mail.ts'
 import type { SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
@@ -12,7 +12,7 @@ export const status = (cluster: SimulatedCluster) => cluster.run(first(cluster).
 export async function switchOn(cluster: SimulatedCluster): Promise<SimulatedCluster> {
   cluster.network.hasSmtp = () => true
   await cluster.run(first(cluster).api.settings.update(mailSetting, () => addresses))
-  await cluster.waitFor('e-mail is on', () => cluster.up.every(({ api }) => api.mail.isConfigured()))
+  await cluster.waitFor('email is on', () => cluster.up.every(({ api }) => api.mail.isConfigured()))
   return cluster
 }
 
@@ -27,7 +27,7 @@ export async function order(
   return (await cluster.run(first(cluster).api.orders.place(user, request))).order.id
 }
 
-/** Returns the orders whose e-mails an address got, with duplicates. */
+/** Returns the orders whose emails an address got, with duplicates. */
 export function received({ network }: SimulatedCluster, address = 'ada@sim.test'): string[] {
   return network.mailServer.mails
     .filter(({ to }) => to === address)

@@ -1,4 +1,4 @@
-/** The e-mails that extensions queue. */
+/** The emails that extensions queue. */
 
 import { expect, test, vi, onTestFinished } from 'vitest'
 import { expireMails } from '#node/shop/mail/commands.ts'
@@ -15,11 +15,11 @@ function queue(cluster: SimulatedCluster, key: string, cause: QueuedMail['cause'
   return cluster.run(cluster.up[0]!.api.mail.queue(key, { ...mail, cause }))
 }
 
-test('an extension’s e-mail is sent once per key even across a failover, and only e-mails about a purchase are exempt from the rate limits', async () => {
+test('an extension’s email is sent once per key even across a failover, and only emails about a purchase are exempt from the rate limits', async () => {
   const cluster = await stockedCluster(3)
   const { api } = cluster.primary!
   cluster.network.hasSmtp = () => true
-  await cluster.waitFor('e-mail is on', () => api.mail.isOn())
+  await cluster.waitFor('email is on', () => api.mail.isOn())
   await queue(cluster, 'first', 'purchase')
   cluster.primary!.kill()
   const settings = { senderAddress: 'shop@sim.test', merchantAddress: null, unverifiedPerAddressMax: 1 }
@@ -40,7 +40,7 @@ test('an extension’s e-mail is sent once per key even across a failover, and o
   }).toEqual({ repeated: 0, visitor: 1, shop: 1, purchase: 2 })
 })
 
-test('an extension’s e-mail about a purchase is queued even when e-mails caused by visitors have reached their limit', async () => {
+test('an extension’s email about a purchase is queued even when emails caused by visitors have reached their limit', async () => {
   const count = vi.spyOn(RecordsTable.prototype, 'count')
   onTestFinished(() => count.mockRestore())
   const cluster = await stockedCluster(1)
@@ -50,14 +50,14 @@ test('an extension’s e-mail about a purchase is queued even when e-mails cause
   expect((await cluster.run(cluster.primary!.api.records.listPersonal(mail.to))).items).toHaveLength(1)
 })
 
-test('an image URL in an extension’s e-mail does not count as a reference to that image', async () => {
+test('an image URL in an extension’s email does not count as a reference to that image', async () => {
   const cluster = await stockedCluster(1)
   await queue(cluster, 'a', 'purchase')
   const { records } = cluster.primary!.stores.shop
   expect([...records.texts()].flatMap(({ text }) => findImageNames(text))).toEqual([])
 })
 
-test('an extension’s e-mail is deleted a week after it was queued', async () => {
+test('an extension’s email is deleted a week after it was queued', async () => {
   const cluster = await stockedCluster(1)
   const { api, parts } = cluster.primary!
   await queue(cluster, 'a', 'purchase')

@@ -28,7 +28,7 @@ test.for([1, 5])(
   async (count) => {
     const cluster = await openShop(needsRelay)
     await order(cluster, 'local@sim.test')
-    await cluster.waitFor('the local e-mail arrives', () => received(cluster, 'local@sim.test').length > 0)
+    await cluster.waitFor('the local email arrives', () => received(cluster, 'local@sim.test').length > 0)
     const placed: string[] = []
     while (placed.length < count) placed.push(await order(cluster, 'ada@customer.test'))
     await cluster.runFor(2 * alertAfterMs)
@@ -42,13 +42,13 @@ test.for([1, 5])(
   },
 )
 
-test('a test e-mail does not blame its recipient while the server refuses to relay', async () => {
+test('a test email does not blame its recipient while the server refuses to relay', async () => {
   const cluster = await openShop(needsRelay)
   const delivery = await cluster.run(first(cluster).api.mail.test('owner@far.test', 'Shop'))
   expect(delivery).toMatchObject({ problem: 'sender', answer: '550 Invalid recipient: [address]' })
 })
 
-test('a shopper who orders with mistyped addresses raises no trouble in a shop that has never sent an e-mail', async () => {
+test('a shopper who orders with mistyped addresses raises no trouble in a shop that has never sent an email', async () => {
   const cluster = await openShop((to) => to.startsWith('typo'))
   for (let count = 0; count < 5; count += 1) await order(cluster, `typo${count}@customer.test`)
   await cluster.runFor(2 * alertAfterMs)
@@ -56,7 +56,7 @@ test('a shopper who orders with mistyped addresses raises no trouble in a shop t
   expect((await status(cluster)).queues[0]?.state).toMatchObject({ waiting: 0, givenUp: { length: 5 } })
 })
 
-test('the e-mails of one order that are refused after their content wait, and raise no trouble', async () => {
+test('the emails of one order that are refused after their content wait, and raise no trouble', async () => {
   const cluster = await openShop((to) => to.startsWith('typo'), 'message')
   const id = await order(cluster, 'typo@customer.test')
   const { orders } = first(cluster).api

@@ -327,7 +327,7 @@ test('the incrementally updated digest of all orders always matches the stored r
 describe('accounts', () => {
   const account = { id: user, email: 'Ada@Example.com', passwordHash: 'h1', createdAt: 'now' }
 
-  test('two accounts can’t have the same e-mail address, even in different capitalization', () => {
+  test('two accounts can’t have the same email address, even in different capitalization', () => {
     const shop = createStateMachine()
     expect(shop.run({ kind: 'account.create', account }).result).toEqual({ ok: true, value: { user } })
     const other = { ...account, id: otherUser, email: 'ADA@example.COM' }
@@ -346,7 +346,7 @@ describe('accounts', () => {
     expect(shop.shop.accounts.get(user)?.passwordHash).toBe('h2')
   })
 
-  test('erasing an account deletes the contacts of its closed orders, but keeps the orders, and frees its e-mail address', () => {
+  test('erasing an account deletes the contacts of its closed orders, but keeps the orders, and frees its email address', () => {
     const shop = lampShop()
     shop.run({ kind: 'account.create', account })
     shop.place({ contact: { name: 'Ada' }, note: 'n' })

@@ -114,7 +114,7 @@ describe.for(gatewayIds)('with the gateway %s', (gateway) => {
         expectBooks()
         await learn('late webhooks')
         expectBooks()
-        // Every other entry would have sent the customer an e-mail.
+        // Every other entry would have sent the customer an email.
         const mailed = publishHistory(shop.order)
           .slice(3)
           .filter(({ isChargeback }) => !isChargeback)

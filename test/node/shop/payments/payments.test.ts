@@ -27,7 +27,7 @@ test('requests to pay at all nodes, and a retry after a lost response, all get t
   expect(new Set(urls)).toEqual(new Set([shop.account.sessions[0]?.url]))
 })
 
-test('a session is still created if Stripe has stored an error under its idempotency key, or rejects the e-mail address', async () => {
+test('a session is still created if Stripe has stored an error under its idempotency key, or rejects the email address', async () => {
   const shop = await new StripeShop().start()
   let posts = 0
   shop.account.intercept = ({ method }) =>

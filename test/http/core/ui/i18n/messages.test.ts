@@ -23,7 +23,7 @@ test('the check of a language file reports missing, unknown and invalid messages
   ])
 })
 
-test('pages and e-mails declare the shop’s locale as their language only if Souk or the merchant has translated them', () => {
+test('pages and emails declare the shop’s locale as their language only if Souk or the merchant has translated them', () => {
   const frame = Object.fromEntries(Object.entries(en).filter(([key]) => key.startsWith('frame.')))
   expect(new I18n('fr-CA', () => 2).languages).toEqual({ page: 'fr-CA', mail: 'fr-CA', document: 'fr-CA' })
   expect(new I18n('cs', () => 2, { 'frame.cart': 'Košík' }).languages.page).toBe('en')

@@ -35,7 +35,7 @@ test('a bulk cancellation restocks only once if it is resubmitted, and skips an 
   expect((await readMails(app)).filter(({ subject }) => subject.includes('canceled'))).toHaveLength(2)
 })
 
-test('an order deleted as spam is restocked, erased and hidden from lists without an e-mail, and reappears if a payment arrives', async () => {
+test('an order deleted as spam is restocked, erased and hidden from lists without an email, and reappears if a payment arrives', async () => {
   const app = await mailingShop()
   await setStock(app.node, 'SHIRT-S', 10)
   const open = await order(app, { note: 'Buy pills' })

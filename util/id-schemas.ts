@@ -70,6 +70,15 @@ export function compiled<Schema extends z.ZodType>(schema: Schema): Schema {
   return compiledSchemas.getOrInsertComputed(schema, () => z.compile(schema)) as Schema
 }
 
+/**
+ * Wraps a large part of other schemas, so that `compiled` calls one function for the part instead of copying its
+ * code into each of them. V8 needs over 100 MiB to optimize a function with 600 kB of code, and glibc may keep
+ * that memory.
+ */
+export function compiledApart<Schema extends z.ZodType>(schema: Schema): z.ZodLazy<Schema> {
+  return z.lazy(() => compiled(schema))
+}
+
 type Defined<T> = { [Name in keyof T]: Exclude<T[Name], undefined> }
 
 /** Returns a copy without `undefined` properties, as `exactOptionalPropertyTypes` requires. */

@@ -7,6 +7,7 @@ import { discountRefusalSchema } from '#node/shop/discounts/discount.ts'
 import { groupIdSchema } from '#node/shop/groups/group.ts'
 import { shortageSchema } from '#node/shop/stock/stock.ts'
 import {
+  compiledApart,
   orderIdSchema,
   requestLocaleSchema,
   tagSchema,
@@ -252,7 +253,7 @@ export const orderRecordSchema = z.object({
    * All changes of the order, oldest first. Read them with `listEvents`, and count them with `getRevision`. They
    * have the old shape if the order has got no entry at feature level 5.
    */
-  history: z.union([z.array(entrySchema), z.array(oldEntrySchema)]),
+  history: z.union([z.array(entrySchema), z.array(compiledApart(oldEntrySchema))]),
   ...orderDetailsSchema.shape,
   /** Absent if no line has any. Read it with `withLineMetadata`. */
   lineMetadata: lineMetadataSchema.optional(),

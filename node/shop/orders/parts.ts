@@ -3,7 +3,7 @@
 import { z } from 'zod'
 import { variantReferenceShape } from '#node/shop/catalog/variant.ts'
 import { quoteSchema } from '#node/shop/quotes/quote.ts'
-import { orderIdSchema, text } from '#util/id-schemas.ts'
+import { compiledApart, orderIdSchema, text } from '#util/id-schemas.ts'
 import type { CatalogAmount, OrderAmount } from '#util/money.ts'
 
 export const orderStatusSchema = z.enum([
@@ -54,7 +54,7 @@ export const itemsSchema = z.object({
    * Absent if the order has no discount, and the shop had no tax or shipping rates. Read it with
    * `getQuote`.
    */
-  quote: quoteSchema.optional(),
+  quote: compiledApart(quoteSchema).optional(),
 })
 /** The lines of an order, and what they cost. */
 export type OrderItems = z.infer<typeof itemsSchema>

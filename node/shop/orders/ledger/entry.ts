@@ -4,7 +4,7 @@ import { z } from 'zod'
 import { cardShareSchema, itemsSchema, orderReferenceSchema, unitsSchema } from '#node/shop/orders/parts.ts'
 import { paymentMethodSchema } from '#node/shop/orders/payment-methods.ts'
 import { creditSchema } from '#node/shop/quotes/credits.ts'
-import { text } from '#util/id-schemas.ts'
+import { compiledApart, text } from '#util/id-schemas.ts'
 import { effectsSchema } from './effects.ts'
 
 const flag = z.literal(true).optional()
@@ -56,7 +56,7 @@ function define<const Kind extends string, Shape extends z.ZodRawShape>(
   kinds: readonly Kind[],
   shape: Shape,
 ) {
-  return z.object({
+  const schema = z.object({
     kind: z.enum(kinds),
     at: text(),
     by: z.enum(['system', 'user', 'admin']),
@@ -66,8 +66,9 @@ function define<const Kind extends string, Shape extends z.ZodRawShape>(
     reference: text().optional(),
     ...shape,
     /** Absent if the entry has none. */
-    effects: effectsSchema.optional(),
+    effects: compiledApart(effectsSchema).optional(),
   })
+  return compiledApart(schema)
 }
 
 /** The schema of a {@link HistoryEntry}. */

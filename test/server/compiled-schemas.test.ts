@@ -24,11 +24,18 @@ describe('compiled schemas', () => {
 
   it('no command, result or message compiles to a large function', () => {
     const schemas = [
-      ...application.commands.byKind.entries().map(([kind, { body, result }]) => ({ kind, parts: [body, result] })),
-      ...Object.entries(application.rpcs).map(([kind, { request, response }]) => ({ kind, parts: [request, response] })),
+      ...application.commands.byKind
+        .entries()
+        .map(([kind, { body, result }]) => ({ kind, parts: [body, result] })),
+      ...Object.entries(application.rpcs).map(([kind, { request, response }]) => ({
+        kind,
+        parts: [request, response],
+      })),
       ...Object.values(application.topics).map(({ name, message }) => ({ kind: name, parts: [message] })),
     ]
-    const large = schemas.filter(({ parts }) => parts.some((part) => part && measureCode(part) > codeLengthMax))
+    const large = schemas.filter(({ parts }) =>
+      parts.some((part) => part && measureCode(part) > codeLengthMax),
+    )
     expect(large.map(({ kind }) => kind)).toEqual([])
   })
 })

@@ -1,4 +1,5 @@
 import { sumBy } from 'es-toolkit/math'
+import { SizedCache } from '#util/cache-budget.ts'
 import { hasErrorCode } from '#util/errors.ts'
 import type { MemberId } from '#util/ids.ts'
 import { imageSizeBytesMax, type ImageName } from '#util/image.ts'
@@ -14,8 +15,8 @@ const chunkSizeBytesMin = 16 * 1024
  * because messages about orders have to wait behind a chunk on the same connection.
  */
 const quickChunkMs = 500
-/** The most interrupted downloads that are kept in memory. */
-const partialFilesMax = 16
+/** The most memory that interrupted downloads take together. */
+const partialSizeBytesMax = 16 * imageSizeBytesMax
 const peersMax = 1_000
 
 /**
@@ -26,7 +27,7 @@ export function createImageTransfers(
   { clock, imageStorage, logger, rpc }: ImageContext,
   readVerified: (name: ImageName) => Promise<Uint8Array | null>,
 ) {
-  const partialFiles = new LruMap<ImageName, Buffer[]>(partialFilesMax)
+  const partialFiles = new SizedCache<ImageName, Buffer[]>(partialSizeBytesMax)
   const chunkSizes = new LruMap<MemberId, number>(peersMax)
   /** The running calls of `push`, each with the offset of the last chunk that its member has requested. */
   const pushes = new Set<{ readonly member: MemberId; readonly name: ImageName; offset: number }>()
@@ -64,7 +65,7 @@ export function createImageTransfers(
       chunks.push(chunk)
       offset += chunk.length
       if (chunk.length < sizeBytesMax) break
-      partialFiles.set(name, chunks)
+      partialFiles.set(name, chunks, offset)
       if (isQuick) chunkSizes.set(member, Math.min(chunkSizeBytesMax, 2 * sizeBytesMax))
     }
     partialFiles.delete(name)

@@ -28,8 +28,10 @@ const bandsMax = 5
  * products.
  */
 const sampledProductsMax = 500
-/** Maximum facet results cached until the catalog changes. Each has at most about 600 values. */
+/** Maximum facet results cached until the catalog changes. */
 const cacheEntriesMax = 256
+/** The estimated memory of a facet result, which has at most about 600 values. */
+const resultSizeBytes = 30_000
 
 /**
  * `misses` has, per row id, the bit mask of the filters that the product fails. `ids` are the products that
@@ -41,7 +43,7 @@ type FacetCache = ResultCache<ProductFacets | VariantFacets>
 
 /** Creates the cache of computed facets. */
 export function createFacetCache(): FacetCache {
-  return new ResultCache(cacheEntriesMax)
+  return new ResultCache(() => resultSizeBytes, cacheEntriesMax)
 }
 
 /** Computes and caches the facets of product queries. */

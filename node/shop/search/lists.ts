@@ -10,16 +10,11 @@ import { ResultCache } from './result-cache.ts'
 import { TopK, compareTexts } from './sorting.ts'
 import { narrowsVariants } from './variant-filter.ts'
 
-/** Capacity of the list cache. */
-const cacheSizeBytesMax = 8 * 1024 * 1024
-/** Estimated overhead of a cache entry, so that empty results count toward the capacity. */
-const emptyListSizeBytes = 1_000
-
 type ListCache = ResultCache<Int32Array>
 
 /** Creates the cache of each query's full result, which serves the requests for the query's later pages. */
 export function createListCache(): ListCache {
-  return new ResultCache(cacheSizeBytesMax, (ids, key) => emptyListSizeBytes + key.length + ids.byteLength)
+  return new ResultCache((ids) => ids.byteLength)
 }
 
 /**

@@ -18,7 +18,7 @@ const rankingsMax = 32
 
 /** Creates the cache of search results. */
 export function createRankingCache(): ResultCache<Ranking> {
-  return new ResultCache(rankingsMax)
+  return new ResultCache(({ scores }) => scores.byteLength, rankingsMax)
 }
 
 /** Sorts the cheapest variants first, and of those the ones with an image. */

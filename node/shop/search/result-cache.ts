@@ -1,38 +1,52 @@
+import { cacheBudget, type Cache } from '#util/cache-budget.ts'
+
 /** What a cached result was computed from. `id` tells the columns of different languages apart. */
 type Columns = { readonly id: number; readonly changeCount: number }
+
+/** The capacity of each cache. */
+const cacheSizeBytesMax = 8 * 1024 * 1024
+/** Estimated overhead of an entry, so that empty results count toward the capacity. */
+const entryOverheadBytes = 1_000
 
 /**
  * Caches the results of queries until the catalog changes, or until the cache is full. All languages share
  * the cache, so its limit holds for the whole node.
  */
-export class ResultCache<Value> {
+export class ResultCache<Value> implements Cache {
   readonly #results = new Map<string, Value>()
-  readonly #sizeMax: number
-  readonly #weigh: (value: Value, key: string) => number
-  #size = 0
+  readonly #measureBytes: (value: Value) => number
+  readonly #entriesMax: number
+  #sizeBytes = 0
   #changeCount = -1
 
-  /** `weigh` returns how much a result counts toward `sizeMax`. By default, each result counts as 1. */
-  constructor(sizeMax: number, weigh: (value: Value, key: string) => number = () => 1) {
-    this.#sizeMax = sizeMax
-    this.#weigh = weigh
+  constructor(measureBytes: (value: Value) => number, entriesMax = Infinity) {
+    this.#measureBytes = measureBytes
+    this.#entriesMax = entriesMax
+    cacheBudget.add(this)
+  }
+
+  get sizeBytes(): number {
+    return this.#sizeBytes
   }
 
   /** Returns the cached result for `key`, or computes it. The caller must refresh the columns first. */
   get({ id, changeCount }: Columns, key: string, compute: () => Value): Value {
-    if (changeCount !== this.#changeCount) this.#clear()
+    if (changeCount !== this.#changeCount) this.shrink()
     this.#changeCount = changeCount
     const known = this.#results.get(`${id} ${key}`)
     if (known !== undefined) return known
     const value = compute()
-    if (this.#size >= this.#sizeMax) this.#clear()
+    if (this.#sizeBytes >= cacheSizeBytesMax || this.#results.size >= this.#entriesMax) this.shrink()
+    const sizeBytes = entryOverheadBytes + key.length + this.#measureBytes(value)
+    cacheBudget.charge(sizeBytes)
     this.#results.set(`${id} ${key}`, value)
-    this.#size += this.#weigh(value, key)
+    this.#sizeBytes += sizeBytes
     return value
   }
 
-  #clear(): void {
+  /** Drops all results. */
+  shrink(): void {
     this.#results.clear()
-    this.#size = 0
+    this.#sizeBytes = 0
   }
 }

@@ -3,10 +3,12 @@
  * about them as 1.0.0 did. Never record the orders again to make this pass; see orders/README.md.
  */
 
+import { pick } from 'es-toolkit'
 import { describe, expect, test } from 'vitest'
 import { intendedChanges } from './orders/changes.ts'
 import { countOrders, fixturePath, readShops } from './orders/recording.ts'
 import { listDifferences, replay } from './orders/replay.ts'
+import { startStoredShop } from './orders/stored-shop.ts'
 
 /** Every `EventKind` of 1.0.0. */
 const eventKinds =
@@ -36,6 +38,18 @@ test('this tree says the same as 1.0.0 about the recorded orders, except for lis
   expect(differences.slice(0, 20), `the first of ${differences.length} differences`).toEqual([])
   const listed = intendedChanges.flatMap(({ name, isRare }) => (isRare ? [] : name))
   expect(changes, 'each listed change alters an answer').toEqual(new Set(listed))
+})
+
+test('the summaries of the recorded orders have the values of the whole orders', async () => {
+  const names = 'id number status payment holds createdAt total credited balance'.split(' ')
+  for (const { stored, nowMs } of readFixture()) {
+    await using shop = await startStoredShop(stored, nowMs)
+    const list = async (path: string) => {
+      const { text } = await shop.send({ path: `${path}?limit=100` })
+      return (JSON.parse(text) as { items: Record<string, unknown>[] }).items.map((one) => pick(one, names))
+    }
+    expect(await list('orders/summaries')).toEqual(await list('orders'))
+  }
 })
 
 describe('the recorded orders', () => {

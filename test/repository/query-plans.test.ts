@@ -134,6 +134,8 @@ async function runBuiltStatements(shop: ShopDatabase): Promise<void> {
     `INSERT INTO orders VALUES (9, 'o', 'a', 'refused', 9, '[]', '{"createdAt":"2020"}')`,
   )
   reportSales(shop)
+  shop['connection'].run(`UPDATE orders SET json = '{"history":[{"kind":"refused"}]}'`)
+  shop.orders.briefsPage({ limit: 1 })
 }
 
 const bindTriggerRows = (sql: string): string => sql.replaceAll(/\b(new|old)\.[\w"]+/gi, '?')

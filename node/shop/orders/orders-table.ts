@@ -31,9 +31,10 @@ import type { OrderPayment, OrderRecord, OrderUpdate } from './order.ts'
 import { pickPersonalData, omitPersonalData } from './personal-data.ts'
 import type { OutboxTable } from './placing/outbox-table.ts'
 import type { UnpaidTable } from './placing/unpaid-table.ts'
+import { readBriefs } from './reads/briefs.ts'
 import { addToHour } from './reads/order-hours.ts'
-import { hasNoAccount, readFirstSlice } from './reads/order-pages.ts'
-import type { CommittedPage, OrderPageQuery } from './requests.ts'
+import { hasNoAccount, readFirstSlice, readOrders } from './reads/order-pages.ts'
+import type { CommittedPage, OrderBrief, OrderPageQuery } from './requests.ts'
 import type { ReturnHooks } from './return-hooks.ts'
 import { ReviewTable } from './review/review-table.ts'
 import { OrderIndex } from './search/order-index.ts'
@@ -473,7 +474,12 @@ export class OrderTable extends Table {
 
   /** Returns the matches among the next 1,000 orders, so the page may be short and still have a `next`. */
   page(query: OrderPageQuery): CommittedPage {
-    return readFirstSlice(this.connection, { ...query, timeline: this.#timelines.current() })
+    return readFirstSlice(this.connection, { ...query, timeline: this.#timelines.current() }, readOrders)
+  }
+
+  /** Like `page`, with briefs. */
+  briefsPage(query: OrderPageQuery): CommittedPage<OrderBrief> {
+    return readFirstSlice(this.connection, { ...query, timeline: this.#timelines.current() }, readBriefs)
   }
 
   updatesSince(afterIndex: LogIndex, limit: number): OrderUpdate[] {

@@ -66,6 +66,7 @@ import { createOrderSubscriptions, type OrderSubscriptions } from './reads/subsc
 import type { SalesSummary, SummaryQuery } from './reads/summary-schemas.ts'
 import type {
   CommittedPage,
+  OrderBrief,
   PlaceOrderResult,
   OrderReadResult,
   OrderPage,
@@ -297,6 +298,16 @@ export class OrderService {
    */
   async list(query: OrderPageQuery): Promise<OrderPage> {
     return await this.#reads.list(query)
+  }
+
+  /** Like `list`, with only the fields of a table's row. */
+  async listBriefs(query: OrderPageQuery): Promise<OrderPage<OrderBrief>> {
+    return await this.#reads.listBriefs(query)
+  }
+
+  /** Like `listLocal`, with only the fields of a table's row. */
+  async listLocalBriefs(query: OrderPageQuery): Promise<CommittedPage<OrderBrief>> {
+    return await this.#reads.listLocalBriefs(query)
   }
 
   /** Returns the order with a number. Returns undefined if there is none, or if `number` is null. */

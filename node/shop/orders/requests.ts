@@ -5,7 +5,7 @@ import type { CartView } from '#node/shop/carts/cart.ts'
 import { discountCodeSchema } from '#node/shop/discounts/discount.ts'
 import { text, userIdSchema } from '#util/id-schemas.ts'
 import type { RoutedOrderRequest } from './messages.ts'
-import { orderPaymentSchema, type OrderRecord } from './order.ts'
+import { orderPaymentSchema, orderRecordSchema, type OrderRecord } from './order.ts'
 import { orderStatusSchema } from './parts.ts'
 
 /** A checkout request. `key` is its idempotency key. */
@@ -20,9 +20,34 @@ export type PlaceOrderResult = { order: OrderRecord; cart?: CartView | undefined
 /** The result of reading an order. `stale` means that no quorum confirmed it. */
 export type OrderReadResult = { order: OrderRecord; stale: boolean }
 /** A page of orders as one voter stores them. `isIndexing` marks a search whose index is being built. */
-export type CommittedPage = { items: OrderRecord[]; next: string | null; isIndexing?: true | undefined }
+export type CommittedPage<Item = OrderRecord> = {
+  items: Item[]
+  next: string | null
+  isIndexing?: true | undefined
+}
 /** A page of orders. `stale` means that no quorum confirmed the read. */
-export type OrderPage = CommittedPage & { stale: boolean }
+export type OrderPage<Item = OrderRecord> = CommittedPage<Item> & { stale: boolean }
+
+/** Validates an `OrderBrief`. */
+export const orderBriefSchema = orderRecordSchema
+  .pick({
+    id: true,
+    number: true,
+    status: true,
+    payment: true,
+    holds: true,
+    createdAt: true,
+    currency: true,
+    conversion: true,
+    total: true,
+  })
+  .extend({
+    contact: z.object({ name: text().optional(), email: text().optional() }).optional(),
+    credited: z.int(),
+    balance: z.int(),
+  })
+/** An order with only the fields of a table's row. `credited` and `balance` are those of its ledger. */
+export type OrderBrief = z.infer<typeof orderBriefSchema>
 
 /**
  * The filters for orders that need attention.

@@ -134,3 +134,28 @@ export function parsePlainOrder(json: string): PlainOrder {
   const order = { lines, catalogVersion, conversion: at ?? undefined }
   return priced ? { ...order, quote: { lines: priced, taxes, pricesIncludeTax } } : order
 }
+
+/** The fields of an order that its brief needs. The ledger of a history in today's shape needs no others. */
+const briefFields = [
+  'id',
+  'number',
+  'status',
+  'payment',
+  'holds',
+  'createdAt',
+  'currency',
+  'conversion',
+  'total',
+  'history',
+] as const
+
+/** The SQL for the fields that an order's brief needs. */
+export const briefOrder = valueOf(...briefFields)
+
+/** Parses the value of `briefOrder`. */
+export function parseBriefOrder(json: string): Pick<OrderRecord, (typeof briefFields)[number]> {
+  const values = JSON.parse(json) as unknown[]
+  const order: { [name: string]: unknown } = { number: null }
+  for (const [at, name] of briefFields.entries()) if (values[at] !== null) order[name] = values[at]
+  return order as never
+}

@@ -157,7 +157,12 @@ export const adminOrderRoutes = [
     response: summaryListResponse,
     responseHeaders: staleHeader,
     problems: ['no-primary'],
-    handler: async (request) => toSummariesResponse(request.shop, await listOrders(request, request.query)),
+    handler: async ({ shop, staff, query: { local, ...query } }) => {
+      const { orders } = shop.node
+      const wanted = toOrderQuery(shop, query, staff)
+      const page = await (local ? orders.listLocalBriefs(wanted) : orders.listBriefs(wanted))
+      return toSummariesResponse(shop, { stale: false, ...page })
+    },
   }),
   administrator('finances:read').get('/api/admin/orders/export', {
     summary: 'Export orders as CSV (one row per order line) or JSON Lines, newest first',

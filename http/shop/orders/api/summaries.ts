@@ -6,9 +6,7 @@ import { serializeMoney } from '#http/core/routes/money.ts'
 import { createListSchema, responseObject } from '#http/core/routes/response-schemas.ts'
 import { orderResponse, staleField } from '#http/shop/orders/schemas.ts'
 import { markStale } from '#http/shop/orders/serializers.ts'
-import { getLedger } from '#node/shop/orders/ledger/ledger.ts'
-import type { OrderRecord } from '#node/shop/orders/order.ts'
-import type { OrderPage } from '#node/shop/orders/requests.ts'
+import type { OrderBrief, OrderPage } from '#node/shop/orders/requests.ts'
 import { getOrderCurrency, type Currency } from '#util/currencies.ts'
 
 const { id, number, status, payment, holds, createdAt, total, credited, balance } = orderResponse.shape
@@ -30,9 +28,8 @@ export const summaryListResponse = createListSchema(
   { stale: staleField },
 )
 
-function summarize(order: OrderRecord, own: Currency): object {
+function summarize(order: OrderBrief, own: Currency): object {
   const currency = getOrderCurrency(order, own)
-  const ledger = getLedger(order)
   return {
     id: order.id,
     number: order.number,
@@ -40,15 +37,15 @@ function summarize(order: OrderRecord, own: Currency): object {
     payment: order.payment,
     holds: order.holds,
     createdAt: order.createdAt,
-    contact: order.contact && { name: order.contact.name, email: order.contact.email },
+    contact: order.contact,
     total: serializeMoney(order.total, currency),
-    credited: serializeMoney(ledger.credited, currency),
-    balance: serializeMoney(ledger.balance, currency),
+    credited: serializeMoney(order.credited, currency),
+    balance: serializeMoney(order.balance, currency),
   }
 }
 
 /** Returns the response for a page of orders as summaries, with its stale marker. */
-export function toSummariesResponse(shop: AppContext, page: OrderPage): Response {
+export function toSummariesResponse(shop: AppContext, page: OrderPage<OrderBrief>): Response {
   const own = shop.node.catalog.currency()
   return markStale(shop, { items: page.items.map((order) => summarize(order, own)), next: page.next }, page)
 }

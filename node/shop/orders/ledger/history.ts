@@ -24,6 +24,11 @@ export function hasCreditOrOvershipment({ history }: HasHistory): boolean {
   return history.some((entry) => 'credit' in entry || 'overshipped' in entry)
 }
 
+/** Returns whether an order's entries are stored with their effects. If not, its ledger needs its lines and quote. */
+export function hasStoredEffects({ history }: Pick<OrderRecord, 'history'>): boolean {
+  return !hasOldShape(history)
+}
+
 /** Like `listEntries`, but faster, because the entries may lack their effects. */
 export function listBareEntries({ history, quote }: HasHistory): HistoryEntry[] {
   return hasOldShape(history) ? readOldEntries(history, quote?.shippingMethod?.pickup !== undefined) : history

@@ -4,6 +4,7 @@
  * its own choice may read or sort the whole table.
  */
 
+import { chunk } from 'es-toolkit/array'
 import { sum } from 'es-toolkit/math'
 import type { Timeline } from '#node/core/cluster/timelines/timeline.ts'
 import type { Value } from '#node/core/sqlite/connection.ts'
@@ -17,6 +18,7 @@ import { isUnpaid } from '#node/shop/orders/ledger/ledger.ts'
 import { listOverdue } from '#node/shop/orders/on-invoice/debt-lists.ts'
 import { withInvoiceDue } from '#node/shop/orders/on-invoice/invoice-due.ts'
 import { parseOrderNumber } from '#node/shop/orders/order-number.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { paymentMethodSchema } from '#node/shop/orders/payment-methods.ts'
 import type { CommittedPage, OpenOrders, OrderPageQuery } from '#node/shop/orders/requests.ts'
 import { OrderSearch, type Slice } from '#node/shop/orders/search/order-search.ts'
@@ -50,6 +52,8 @@ const customerPrefix = 'c_'
  * limit.
  */
 const pageSizeBytesMax = 2_000_000
+/** How many orders one statement reads. They are few, because a page of large orders ends early. */
+const ordersPerRead = 10
 
 const isOpen = `status IN ('placed', 'paid')`
 const isOpenPickup = `${isOpen} AND ${methodField('pickup')} IS NOT NULL`
@@ -89,7 +93,7 @@ type Filter = Source & {
   readonly other?: Source
 }
 /** `nowMs` is the time by which `overdue` goes. */
-type Query = OrderPageQuery & { readonly timeline: Timeline | null; readonly nowMs?: number }
+export type PageQuery = OrderPageQuery & { readonly timeline: Timeline | null; readonly nowMs?: number }
 /**
  * A search lists orders in two passes: first those whose contact or note matches (`customer`), and then all
  * other matches (`rest`). A list without a search has only the pass `rest`.
@@ -287,7 +291,7 @@ function scanByLogIndex(reader: Reader, filter: Filter | undefined, scan: Scan):
  * Returns the log indexes of up to `limit` orders of the query's period that follow its cursor, by
  * `createdAt` and id.
  */
-function scanByTime(reader: Reader, filters: readonly Filter[], query: Query): LogIndex[] {
+function scanByTime(reader: Reader, filters: readonly Filter[], query: PageQuery): LogIndex[] {
   const { limit, cursor, oldest = false } = query
   // If a filter matches fewer than `limit` orders, sort only those. That is faster than scanning the time
   // range.
@@ -324,7 +328,7 @@ function scanByTime(reader: Reader, filters: readonly Filter[], query: Query): L
   return [...ties, ...later].slice(0, limit)
 }
 
-function isByTime({ from, to }: Query): boolean {
+function isByTime({ from, to }: PageQuery): boolean {
   return from !== undefined || to !== undefined
 }
 
@@ -332,13 +336,13 @@ function isByTime({ from, to }: Query): boolean {
  * Returns the name stored in a page cursor. A cursor from another sort order or timeline has a different
  * name.
  */
-function listName(query: Query): string {
+function listName(query: PageQuery): string {
   const name = `orders${isByTime(query) ? '-by-time' : ''}${query.oldest ? '-oldest' : ''}`
   return query.timeline === null ? name : `${name}@${query.timeline.id}`
 }
 
 /** Returns the log index after which a list in log order continues. */
-function decodeLogIndex(query: Query): LogIndex {
+function decodeLogIndex(query: PageQuery): LogIndex {
   if (query.cursor !== undefined) return Number(decodeCursor(listName(query), 'number', query.cursor).key)
   return query.oldest ? 0 : Number.MAX_SAFE_INTEGER
 }
@@ -346,7 +350,7 @@ function decodeLogIndex(query: Query): LogIndex {
 /**
  * Returns the `query.limit` orders that follow the cursor in list order. It may skip orders that don't match.
  */
-function findCandidates(reader: Reader, filters: readonly Filter[], query: Query): LogIndex[] {
+function findCandidates(reader: Reader, filters: readonly Filter[], query: PageQuery): LogIndex[] {
   const { limit } = query
   if (isByTime(query)) return scanByTime(reader, filters, query)
   const after = decodeLogIndex(query)
@@ -364,7 +368,7 @@ function findCandidates(reader: Reader, filters: readonly Filter[], query: Query
 }
 
 /** Returns the cursor that follows an order, or with null, the cursor that precedes all orders. */
-function encodeCursorAfter(reader: Reader, query: Query, index: LogIndex | null): string {
+function encodeCursorAfter(reader: Reader, query: PageQuery, index: LogIndex | null): string {
   if (!isByTime(query)) {
     const key = index ?? (query.oldest ? 0 : Number.MAX_SAFE_INTEGER)
     return encodeCursor(listName(query), { key, id: '' })
@@ -375,7 +379,7 @@ function encodeCursorAfter(reader: Reader, query: Query, index: LogIndex | null)
 }
 
 /** Returns the next orders of a list that match the search in this pass. Some may not pass the filters. */
-function readSlice(reader: Reader, { filters, search }: Conditions, query: Query, pass: Pass): Slice {
+function readSlice(reader: Reader, { filters, search }: Conditions, query: PageQuery, pass: Pass): Slice {
   if (search !== null && filters.length === 0 && !isByTime(query))
     return search.scan(pass, decodeLogIndex(query), query.oldest === true)
   const candidates = findCandidates(reader, filters, query)
@@ -402,17 +406,31 @@ function selectMatches(
   return reader.filter(accepts, sql, JSON.stringify(candidates), ...values, limit)
 }
 
-function readRow(reader: Reader, index: LogIndex): OrderRow {
-  const sql = `SELECT json, contact, note, metadata, tracking, is_erasure_pending, ${formerLocale} AS former_locale
-    FROM orders LEFT JOIN order_contacts USING (log_index) WHERE log_index = ?`
-  return reader.one(sql, index)!
+/** The SQL for the orders whose log indexes are in a JSON array, in that order, with their personal data. */
+export const listedOrders = `(SELECT value AS log_index FROM json_each(?))
+  CROSS JOIN orders USING (log_index) LEFT JOIN order_contacts USING (log_index)`
+
+/** An item of a page, with its order's log index and size. */
+export type Sized<Item> = { readonly index: LogIndex; readonly item: Item; readonly sizeBytes: number }
+/** Reads the items for some orders, in the given order. */
+export type ReadItems<Item> = (reader: Reader, indexes: readonly LogIndex[]) => Sized<Item>[]
+
+/** Reads whole orders. */
+export function readOrders(reader: Reader, indexes: readonly LogIndex[]): Sized<OrderRecord>[] {
+  const sql = `SELECT log_index AS "index", json, contact, note, metadata, tracking, is_erasure_pending,
+    ${formerLocale} AS former_locale FROM ${listedOrders}`
+  return reader.all<OrderRow & { index: LogIndex }>(sql, JSON.stringify(indexes)).map((row) => ({
+    index: row.index,
+    item: withInvoiceDue(reader, toOrder(row)),
+    sizeBytes: Buffer.byteLength(row.json) + Buffer.byteLength(row.metadata ?? ''),
+  }))
 }
 
 /**
  * If the search text is an order's number, such as `123` for S-000123, returns that order, provided that it
  * passes the other filters.
  */
-function findNumbered(reader: Reader, filters: readonly Filter[], query: Query): LogIndex | null {
+function findNumbered(reader: Reader, filters: readonly Filter[], query: PageQuery): LogIndex | null {
   const { q = '', from = '', to = '~' } = query
   const number = parseOrderNumber(q)
   if (number === null) return null
@@ -423,7 +441,7 @@ function findNumbered(reader: Reader, filters: readonly Filter[], query: Query):
 }
 
 /** Returns the pass and the cursor within it at which a page begins. */
-function findStart({ q, cursor }: Query): Position {
+function findStart({ q, cursor }: PageQuery): Position {
   if (cursor === undefined) return { pass: q === undefined ? 'rest' : 'customer', cursor }
   if (q === undefined || !cursor.startsWith(customerPrefix)) return { pass: 'rest', cursor }
   return { pass: 'customer', cursor: cursor.slice(customerPrefix.length) }
@@ -434,7 +452,12 @@ function findStart({ q, cursor }: Query): Position {
  * It yields after each slice.
  * @throws `invalid-request` for a cursor of another list
  */
-function* readMatches(reader: Reader, query: Query, search: OrderSearch | null): Steps<CommittedPage> {
+function* readMatches<Item>(
+  reader: Reader,
+  query: PageQuery,
+  search: OrderSearch | null,
+  readItems: ReadItems<Item>,
+): Steps<CommittedPage<Item>> {
   const filters = toFilters(reader, query)
   if (query.undeliverable) filters.push(toListFilter((yield* listDownloadOrders(reader)).undeliverable))
   if (query.overdue) filters.push(toListFilter(yield* listOverdue(reader, query.nowMs!)))
@@ -443,9 +466,7 @@ function* readMatches(reader: Reader, query: Query, search: OrderSearch | null):
   // same digits somewhere.
   const numbered = findNumbered(reader, filters, query)
   const items =
-    numbered === null || query.cursor !== undefined
-      ? []
-      : [withInvoiceDue(reader, toOrder(readRow(reader, numbered)))]
+    numbered === null || query.cursor !== undefined ? [] : [readItems(reader, [numbered])[0]!.item]
   let { pass, cursor } = findStart(query)
   const toNext = (after: LogIndex | null, within: Pass): string =>
     (within === 'customer' ? customerPrefix : '') + encodeCursorAfter(reader, query, after)
@@ -453,19 +474,24 @@ function* readMatches(reader: Reader, query: Query, search: OrderSearch | null):
   let sizeBytes = 0
   // Keep the slices short while they have to parse their orders.
   const isSlow = search?.isIndexing || (query.discount !== undefined && hasUnfilled(reader))
+  // Without conditions, only orders that were deleted as spam are left out.
+  const isAll = filters.length === 0 && search === null
+  const firstLength = Math.min(sliceLengths.first, isAll ? 2 * query.limit : Infinity)
   for (let slices = 1; ; slices += 1) {
-    const limit = slices === 1 || isSlow ? sliceLengths.first : sliceLengths.later
+    const limit = slices === 1 || isSlow ? firstLength : sliceLengths.later
     const { found, end } = readSlice(reader, { filters, search }, { ...query, cursor, limit }, pass)
     const others = found.filter((index) => index !== numbered)
     // Ask for one more match than fits on the page, to find out whether there is a next page.
-    for (const index of selectMatches(reader, filters, others, query.limit - items.length + 1)) {
-      if (items.length === query.limit || sizeBytes > pageSizeBytesMax)
-        return { items, next: toNext(...last) }
-      const row = readRow(reader, index)
-      items.push(withInvoiceDue(reader, toOrder(row)))
-      sizeBytes += Buffer.byteLength(row.json) + Buffer.byteLength(row.metadata ?? '')
-      last = [index, pass]
+    const room = query.limit - items.length
+    const matches = selectMatches(reader, filters, others, room + 1)
+    const parts = chunk(matches.slice(0, room), ordersPerRead).values()
+    for (const read of parts.flatMap((indexes) => readItems(reader, indexes))) {
+      if (sizeBytes > pageSizeBytesMax) return { items, next: toNext(...last) }
+      items.push(read.item)
+      sizeBytes += read.sizeBytes
+      last = [read.index, pass]
     }
+    if (matches.length > room) return { items, next: toNext(...last) }
     if (end !== null) {
       cursor = encodeCursorAfter(reader, query, end)
       if (yield) return { items, next: toNext(end, pass) }
@@ -474,19 +500,31 @@ function* readMatches(reader: Reader, query: Query, search: OrderSearch | null):
   }
 }
 
-function* readPage(reader: Reader, query: Query): Steps<CommittedPage> {
+/** Reads a page of orders, each as the item that `readItems` returns. */
+export function* readPage<Item>(
+  reader: Reader,
+  query: PageQuery,
+  readItems: ReadItems<Item>,
+): Steps<CommittedPage<Item>> {
   const search = query.q === undefined ? null : new OrderSearch(reader, query.q)
-  const page = yield* readMatches(reader, query, search)
+  const page = yield* readMatches(reader, query, search, readItems)
   return search?.isIndexing ? { ...page, isIndexing: true } : page
 }
 
 /** Reads a page of orders. */
-export const pageReport: Report<Query, CommittedPage> = { url: import.meta.url, read: readPage }
+export const pageReport: Report<PageQuery, CommittedPage> = {
+  url: import.meta.url,
+  read: (reader, query) => readPage(reader, query, readOrders),
+}
 
 /** Reads only the first slice of a page, so it may have no orders and still have a `next`. */
-export function readFirstSlice(reader: Reader, query: Query): CommittedPage {
-  const steps = readPage(reader, query)
-  return (steps.next().value ?? steps.next(true).value) as CommittedPage
+export function readFirstSlice<Item>(
+  reader: Reader,
+  query: PageQuery,
+  readItems: ReadItems<Item>,
+): CommittedPage<Item> {
+  const steps = readPage(reader, query, readItems)
+  return (steps.next().value ?? steps.next(true).value) as CommittedPage<Item>
 }
 
 /**
@@ -498,8 +536,8 @@ export function countOrders(
   query: Pick<FilterQuery, 'payment' | 'pickup'> & { readonly open?: Exclude<OpenOrders, 'unresolved'> },
   except: readonly LogIndex[] = [],
 ): number {
-  const [{ index, expression, keys }] = toFilters(reader, query) as [Filter]
-  const sql = `SELECT count(*) FROM orders INDEXED BY ${index} WHERE ${expression} = ?
+  const [filter] = toFilters(reader, query) as [Filter]
+  const sql = `SELECT count(*) FROM orders INDEXED BY ${filter.index} WHERE ${filter.expression} = ?
     AND +log_index NOT IN (SELECT value FROM json_each(?))`
-  return sum(keys.flatMap((key) => reader.numbers(sql, key, JSON.stringify(except))))
+  return sum(filter.keys.flatMap((key) => reader.numbers(sql, key, JSON.stringify(except))))
 }

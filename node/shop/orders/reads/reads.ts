@@ -5,14 +5,17 @@ import { unsupported } from '#node/core/log/commands.ts'
 import { formatInstant } from '#node/core/log/outcome.ts'
 import type { QueryOptions } from '#node/core/log/reads.ts'
 import { query } from '#node/core/module.ts'
+import type { Report } from '#node/core/state/reports/report.ts'
 import { pendingOrdersMax, pendingOrdersRpc } from '#node/shop/orders/messages.ts'
 import { orderRecordSchema, type OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderContext } from '#node/shop/orders/orders-table.ts'
 import { findAccess } from '#node/shop/orders/owner.ts'
 import { pendingOrder } from '#node/shop/orders/placing/pending-order.ts'
 import {
+  orderBriefSchema,
   orderPageQuerySchema,
   type CommittedPage,
+  type OrderBrief,
   type OrderReadResult,
   type OrderPage,
   type OrderPageQuery,
@@ -21,7 +24,8 @@ import { ignoreExpected, SoukError, rethrowUnexpected, rethrowUnless } from '#ut
 import { createSearchPageSchema, orderIdSchema, userIdSchema } from '#util/id-schemas.ts'
 import type { MemberId, OrderId, UserId } from '#util/ids.ts'
 import { noPrimary } from '#util/timing.ts'
-import { pageReport } from './order-pages.ts'
+import { briefsReport, toBrief } from './briefs.ts'
+import { pageReport, type PageQuery } from './order-pages.ts'
 import { summaryReport } from './order-summary.ts'
 import {
   salesSummarySchema,
@@ -55,6 +59,11 @@ const pageQuery = query('orders', {
   level: 1,
   request: orderPageQuerySchema,
   response: createSearchPageSchema(orderRecordSchema),
+})
+const briefsQuery = query('order-briefs', {
+  level: 5,
+  request: orderPageQuerySchema,
+  response: createSearchPageSchema(orderBriefSchema),
 })
 const summaryQuery = query('order-summary', {
   level: 1,
@@ -96,6 +105,7 @@ export class OrderReads {
     this.#pendingIntents = pendingIntents
     context.log.handleQuery(orderQuery, ({ order, user }) => this.#getLocal(order, user))
     context.log.handleQuery(pageQuery, (request) => this.listLocal(request))
+    context.log.handleQuery(briefsQuery, (request) => this.listLocalBriefs(request))
     context.log.handleQuery(summaryQuery, (request) =>
       context.reports.run(summaryReport, { ...request, nowMs: context.clusterTime.calendarMs() }),
     )
@@ -186,6 +196,20 @@ export class OrderReads {
     return { ...page, items: [...first, ...page.items], stale: committed.stale }
   }
 
+  /** Like `list`, with briefs. A list that may have pending orders, which only carts store, is read whole. */
+  async listBriefs(query: OrderPageQuery): Promise<OrderPage<OrderBrief>> {
+    const { log } = this.#context
+    if (query.user !== undefined || query.status === 'pending' || !log.supports(briefsQuery)) {
+      const page = await this.list(query)
+      return { ...page, items: page.items.map(toBrief) }
+    }
+    const { value, stale } = await this.#read(
+      (options) => log.query(briefsQuery, query, { ...options, isReport: !isLookup(query) }),
+      () => this.listLocalBriefs(query),
+    )
+    return { ...value, stale }
+  }
+
   #readOrder(id: OrderId, user?: UserId): Promise<{ value: OrderRecord | null; stale: boolean }> {
     return this.#read(
       (options) => this.#context.log.query(orderQuery, { order: id, user }, options),
@@ -209,22 +233,31 @@ export class OrderReads {
     return log.supports({ level: 5 }) ? summary : { ...summary, undeliverable: undefined }
   }
 
-  /**
-   * Reads a page from this node's rows. A lookup, such as shoppers make, is first tried on the
-   * event loop. Every other query runs as a report on a worker thread.
-   */
+  /** Reads a page from this node's rows. */
   async listLocal(query: OrderPageQuery): Promise<CommittedPage> {
-    const { stores, reports, clusterTime } = this.#context
-    const first = isLookup(query) ? stores.shop.orders.page(query) : null
-    const page =
-      first !== null && (first.next === null || first.items.length === query.limit)
-        ? first
-        : await reports.run(pageReport, {
-            ...query,
-            timeline: stores.shop.timelines.current(),
-            nowMs: clusterTime.calendarMs(),
-          })
+    const page = await this.#readLocal(query, pageReport, () => this.#context.stores.shop.orders.page(query))
     return { ...page, items: page.items.map((order) => this.#asOwned(order, query.user)) }
+  }
+
+  /** Like `listLocal`, with briefs. */
+  listLocalBriefs(query: OrderPageQuery): Promise<CommittedPage<OrderBrief>> {
+    return this.#readLocal(query, briefsReport, () => this.#context.stores.shop.orders.briefsPage(query))
+  }
+
+  /**
+   * A lookup, such as shoppers make, is first tried on the event loop, with `readFirst`. Every other query
+   * runs as a report on a worker thread.
+   */
+  async #readLocal<Item>(
+    query: OrderPageQuery,
+    report: Report<PageQuery, CommittedPage<Item>>,
+    readFirst: () => CommittedPage<Item>,
+  ): Promise<CommittedPage<Item>> {
+    const { stores, reports, clusterTime } = this.#context
+    const first = isLookup(query) ? readFirst() : null
+    if (first !== null && (first.next === null || first.items.length === query.limit)) return first
+    const timeline = stores.shop.timelines.current()
+    return await reports.run(report, { ...query, timeline, nowMs: clusterTime.calendarMs() })
   }
 
   #getLocal(id: OrderId, user: UserId | undefined): OrderRecord | null {

@@ -87,4 +87,17 @@ export class ReadSet {
     }
     return true
   }
+
+  /**
+   * Adds these reads to those that are being recorded. Call it when a computation uses this one's result, just
+   * after `record` or a successful `verify`.
+   */
+  replay(): void {
+    if (recording === null) return
+    for (const [source, { version, fingerprints }] of this.#sources) {
+      let reads = recording.get(source)
+      if (reads === undefined) recording.set(source, (reads = { version, fingerprints: new Map() }))
+      for (const [key, fingerprint] of fingerprints) reads.fingerprints.getOrInsert(key, fingerprint)
+    }
+  }
 }

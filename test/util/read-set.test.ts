@@ -57,3 +57,14 @@ test('reads are no longer recorded after the computation has thrown', () => {
   read('a')
   expect(reads.size).toBe(0)
 })
+
+test('a computation that uses the result of another depends on the reads that the other replays', () => {
+  const { read, put } = createTable()
+  const [inner, outer] = [new ReadSet(), new ReadSet()]
+  inner.record(() => read('a'))
+  outer.record(() => [read('b'), inner.replay()])
+  put('c', 1)
+  expect(outer.verify()).toBe(true)
+  put('a', 1)
+  expect([outer.isUnchanged(), outer.verify()]).toEqual([false, false])
+})

@@ -19,8 +19,10 @@ import {
 } from '#node/shop/catalog/fields.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { pageLengthMax, takePage } from '#util/batches.ts'
+import { SizedCache } from '#util/cache-budget.ts'
 import type { Currency } from '#util/currencies.ts'
 import { isMoney, type Money } from '#util/money.ts'
+import { ReadSet } from '#util/read-set.ts'
 import { chooseVariant, toProductQuery } from './actions.ts'
 import { withVendorAttributes } from './attributes.ts'
 import { productResponse, variantResponse } from './response-schemas.ts'
@@ -97,6 +99,31 @@ export function toApiProduct(shop: SharedContext, product: Product, audience: Au
   return buildApiProduct(shown, audience, getCurrency(shop), stock.wasAnySoldOut() ? stock : alwaysAvailable)
 }
 
+/** The size limit of the cached JSON of listed products, which is enough for about a thousand. */
+const listedSizeBytesMax = 4 * 2 ** 20
+/** The memory that a cached product takes besides its texts, and that each of its reads takes. */
+const listedOverheadBytes = { entry: 500, read: 200 }
+const listedByNode = new WeakMap<SharedNode, SizedCache<string, { json: string; reads: ReadSet }>>()
+
+/**
+ * Converts an item of a list to the JSON that the API sends. What shoppers get in the shop's own currency is
+ * cached, because lists with other filters, sort orders and searches have the same products.
+ */
+function serializeListed(shop: SharedContext, text: string, audience: Audience): string {
+  const serialize = () => JSON.stringify(toApiProduct(shop, JSON.parse(text) as Product, audience))
+  if (audience !== 'shoppers' || shop.currencyCode !== undefined) return serialize()
+  const cache = listedByNode.getOrInsertComputed(shop.node, () => new SizedCache(listedSizeBytesMax))
+  let listed = cache.get(text)
+  if (!listed?.reads.verify()) {
+    const reads = new ReadSet()
+    listed = { json: reads.record(serialize), reads }
+    const { entry, read } = listedOverheadBytes
+    cache.set(text, listed, entry + read * reads.size + text.length + listed.json.length)
+  }
+  listed.reads.replay()
+  return listed.json
+}
+
 /** In another language, a page has at most this many strings, because each may need a translation. */
 const translatedStringsMax = 10_000
 
@@ -125,9 +152,7 @@ export function serializeProductList(
   const wanted = convertQuery(shop, given)
   const page = node.search.products(wanted)
   const items = takePage(
-    page.items
-      .values()
-      .map((text) => JSON.stringify(toApiProduct(shop, JSON.parse(text) as Product, audience))),
+    page.items.values().map((text) => serializeListed(shop, text, audience)),
     (text) => measureSent(shop, text),
   )
   const { next, total, nearest, matchingVariants } =

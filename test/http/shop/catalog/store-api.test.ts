@@ -42,6 +42,20 @@ describe('the catalog', () => {
     expect(await handles(`limit=1&cursor=${String(first.json['next'])}`)).toEqual(['shirt'])
   })
 
+  test('a list shows that a variant has sold out, although another list had its product before', async () => {
+    const { app } = await stockedShop()
+    const readAvailable = async (query: string) => {
+      const { text } = await fetchFrom(app, `/api/products?category=lamps${query}`)
+      const { items } = JSON.parse(text) as { items: { variants: { available: boolean }[] }[] }
+      return items.map(({ variants }) => variants[0]!.available)
+    }
+    const queries = ['', '&sort=price']
+    for (const query of queries) expect(await readAvailable(query)).toEqual([true])
+    const changes = [{ sku: lamp.variants[0]!.sku, quantity: 0, expectedQuantity: '*' }]
+    await fetchFrom(app, '/api/admin/stock', { method: 'POST', headers: asAdmin, json: { changes } })
+    for (const query of queries.toReversed()) expect(await readAvailable(query)).toEqual([false])
+  })
+
   test('returns facets on request', async () => {
     const { app } = getShop()
     const { json } = await fetchFrom(app, '/api/products?facets=true&vendor=Loom%20Street')

@@ -7,7 +7,7 @@ import type { LogIndex, OrderId } from '#util/ids.ts'
 import { hasPassed } from './due-day.ts'
 import { readInvoiceDue } from './invoice-due.ts'
 
-/** How many invoices one step reads (about 20 ms). */
+/** How many invoices one step reads (at most about 20 ms). */
 const ordersPerStep = 250
 
 const openDebts =

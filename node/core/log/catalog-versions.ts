@@ -26,13 +26,14 @@ type Row = { version: number; size_bytes: number }
 /** Identifies the contents of a catalog replica. */
 export type CatalogState = { readonly version: CatalogVersion; readonly digest: Digest }
 const noCatalog: CatalogState = { version: 0, digest: emptyDigest }
+const nothingCounted = { through: -1, sizeBytes: 0 }
 
 /** Stores the current catalog version, and recent versions (`catalog_versions`) for members to pull. */
 export class VersionTable {
   readonly #connection: Connection
   readonly #meta: Meta
-  /** Cached total size of the retained versions. Null if it must be recomputed. */
-  #sizeBytes: number | null = null
+  /** The total size of the retained versions up to the version `through`. `sizeBytes` adds the later ones. */
+  #counted = nothingCounted
   /**
    * Members that are downloading a snapshot register here. They need the catalog versions after that
    * snapshot, so `dropOldest` retains those versions.
@@ -42,7 +43,10 @@ export class VersionTable {
   constructor(connection: Connection, meta: Meta) {
     this.#connection = connection
     this.#meta = meta
-    connection.onReset('catalog_versions', () => (this.#sizeBytes = null))
+    connection.onReset('catalog_versions', (keys) => {
+      if (keys?.every(([version]) => Number(version) > this.#counted.through) !== true)
+        this.#counted = nothingCounted
+    })
   }
 
   current(): CatalogState {
@@ -60,18 +64,15 @@ export class VersionTable {
   skipTo(version: CatalogVersion): void {
     this.setCurrent({ ...this.current(), version })
     this.#connection.run('DELETE FROM catalog_versions')
-    this.#sizeBytes = null
+    this.#counted = nothingCounted
   }
 
   append<Stored extends Versioned>(record: Stored): void {
     const json = JSON.stringify(record)
-    const sizeBytes = Buffer.byteLength(json)
-    // A version should never be appended twice. If it is, the row is replaced and the cached size is
-    // invalidated.
-    const replaced = this.#connection.run('DELETE FROM catalog_versions WHERE version = ?', record.version)
-    const sql = 'INSERT INTO catalog_versions (version, size_bytes, json) VALUES (?, ?, ?)'
-    this.#connection.run(sql, record.version, sizeBytes, json)
-    this.#sizeBytes = replaced > 0 || this.#sizeBytes === null ? null : this.#sizeBytes + sizeBytes
+    const sql = 'INSERT OR REPLACE INTO catalog_versions (version, size_bytes, json) VALUES (?, ?, ?)'
+    this.#connection.run(sql, record.version, Buffer.byteLength(json), json)
+    // A version should never be appended twice. If it is, the row is replaced and must be counted again.
+    if (record.version <= this.#counted.through) this.#counted = nothingCounted
   }
 
   /**
@@ -90,7 +91,7 @@ export class VersionTable {
       const isHeld = oldest.version > needed && sizeBytes <= versionsHeldSizeBytesMax
       if (!isTooMuch || isHeld) return
       this.#connection.run('DELETE FROM catalog_versions WHERE version = ?', oldest.version)
-      this.#sizeBytes = sizeBytes - oldest.size_bytes
+      this.#counted = { ...this.#counted, sizeBytes: sizeBytes - oldest.size_bytes }
     }
   }
 
@@ -122,8 +123,12 @@ export class VersionTable {
 
   /** Returns the total size of the retained versions. */
   sizeBytes(): number {
-    const sql = 'SELECT sum(size_bytes) AS size FROM catalog_versions'
-    this.#sizeBytes ??= this.#connection.one<{ size: number | null }>(sql)?.size ?? 0
-    return this.#sizeBytes
+    const sql =
+      'SELECT max(version) AS version, sum(size_bytes) AS size_bytes FROM catalog_versions WHERE version > ?'
+    const { through, sizeBytes } = this.#counted
+    const later = this.#connection.one<Row>(sql, through)!
+    if (later.size_bytes > 0)
+      this.#counted = { through: later.version, sizeBytes: sizeBytes + later.size_bytes }
+    return this.#counted.sizeBytes
   }
 }

@@ -14,6 +14,7 @@ import type { LogRows } from '#node/core/log/rows.ts'
 import { SoukError, assert, isStorageFailure } from '#util/errors.ts'
 import { invalidRequest } from '#util/field-errors.ts'
 import { compiled } from '#util/id-schemas.ts'
+import { isRandomCommandId } from '#util/ids.ts'
 import { getIssueMessage, nested, withValues, type Message } from '#util/message.ts'
 import { noPrimary } from '#util/timing.ts'
 
@@ -76,7 +77,8 @@ export class CommandTable {
     const definition = this.byKind.get(body.kind)
     const derived = definition?.derive?.(rows, body as never) ?? null
     if (derived !== null) return { ok: true, value: derived }
-    const own = definition?.isRepeatableForDay ? rows.results.get(toSenderCommandId(command)) : null
+    const isForDay = definition?.isRepeatableForDay === true && !isRandomCommandId(id)
+    const own = isForDay ? rows.results.get(toSenderCommandId(command)) : null
     const stored = (own ?? rows.results.get(id)) as CommandResult | null
     if (stored === null || 'ok' in stored) return stored
     const value = definition?.restore?.(rows, stored, body as never) ?? null

@@ -10,7 +10,7 @@ const filesMax = 5
 export class LastImportTable extends Table {
   #read(handle: Handle): string | undefined {
     const sql = 'SELECT json FROM last_imports WHERE handle = ?'
-    return this.connection.all<{ json: string }>(sql, handle)[0]?.json
+    return this.connection.oneValue<string>(sql, handle) ?? undefined
   }
 
   #write(handle: Handle, json: string): void {
@@ -38,10 +38,13 @@ export class LastImportTable extends Table {
     const variants = new Map(Object.entries(last?.variants ?? {}))
     for (const [at, list] of stamps.variants.slice(0, ids.length).entries())
       variants.set(ids[at]!, mergeStamps(variants.get(ids[at]!), list))
+    // Without a prototype, V8 keeps the object as a dictionary, and creates no hidden class for each id.
+    const byId = Object.create(null) as LastImport['variants']
+    for (const [id, list] of [...variants].slice(-variantsMax)) byId[id] = list
     const json = JSON.stringify({
       files: [...(last?.files ?? []).filter((file) => file !== stamps.file), stamps.file].slice(-filesMax),
       product: mergeStamps(last?.product, stamps.product),
-      variants: Object.fromEntries([...variants].slice(-variantsMax)),
+      variants: byId,
     } satisfies LastImport)
     if (json !== stored) this.#write(handle, json)
   }

@@ -1,10 +1,12 @@
 import type { Database } from '#node/core/module.ts'
+import type { Value } from '#node/core/sqlite/connection.ts'
 import { Table } from '#node/core/state/table.ts'
 import { Emitter } from '#util/emitter.ts'
 import type { Handle, LogIndex, Sku, VariantId } from '#util/ids.ts'
 import { LruMap } from '#util/lru.ts'
 import { fullTitle, type Product } from './product.ts'
 import type { VariantInfo, VariantLabel } from './queries.ts'
+import type { Variant } from './variant.ts'
 
 /** Capacity of the variant cache (a few megabytes). */
 const cachedMax = 10_000
@@ -14,6 +16,22 @@ const cachedMax = 10_000
  */
 const formerVariantsMax = 250_000
 const infoColumns = 'id, sku, handle, title, variant_title AS variantTitle, image, price, status'
+
+/** Returns the values of a variant's row in `variants`. */
+function toRow({ handle, title, images, status }: Product, variant: Variant, position: number): Value[] {
+  const image = variant.image ?? images[0]?.src ?? null
+  return [
+    variant.id,
+    variant.sku,
+    handle,
+    title,
+    variant.title,
+    image,
+    variant.price.amount,
+    status,
+    position,
+  ]
+}
 
 /**
  * Two tables: `variants` indexes the products by variant, and `former_variants` stores the SKU and title that
@@ -122,34 +140,21 @@ export class VariantTable extends Table {
   }
 
   /**
-   * Replaces the variants of `before` with those of `after`. Either is null if the product does not exist.
+   * Replaces the variants of `before` with those of `after`. Either is null if the product does not exist. It
+   * writes only the rows that differ, so a new price of one variant adds one row to the log.
    */
   replace(before: Product | null, after: Product | null): void {
     this.#clearCaches()
-    if (before !== null)
-      this.#deleteOthers(before, new Set((after?.variants ?? []).map((variant) => variant.id)))
-    if (after === null) return
-    for (const [position, variant] of after.variants.entries())
-      this.connection.run(
-        `INSERT OR REPLACE INTO variants (id, sku, handle, title, variant_title, image, price, status,
-          position)
-         VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)`,
-        variant.id,
-        variant.sku,
-        after.handle,
-        after.title,
-        variant.title,
-        variant.image ?? after.images[0]?.src ?? null,
-        variant.price.amount,
-        after.status,
-        position,
-      )
-  }
-
-  #deleteOthers({ handle, variants }: Product, remaining: ReadonlySet<VariantId>): void {
+    const earlier = new Map(before?.variants.map((variant, at) => [variant.id, toRow(before, variant, at)]))
+    const sql = `INSERT OR REPLACE INTO variants (id, sku, handle, title, variant_title, image, price, status,
+      position) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)`
+    for (const [position, variant] of after?.variants.entries() ?? []) {
+      const row = toRow(after!, variant, position)
+      if (!earlier.get(variant.id)?.every((value, at) => value === row[at])) this.connection.run(sql, ...row)
+      earlier.delete(variant.id)
+    }
     // Matches the handle too, because the variant may have moved to another product in the same version.
-    const sql = 'DELETE FROM variants WHERE id IN (SELECT value FROM json_each(?)) AND handle = ?'
-    const ids = variants.map((variant) => variant.id).filter((id) => !remaining.has(id))
-    this.connection.run(sql, JSON.stringify(ids), handle)
+    const deleteSql = 'DELETE FROM variants WHERE id IN (SELECT value FROM json_each(?)) AND handle = ?'
+    if (earlier.size > 0) this.connection.run(deleteSql, JSON.stringify([...earlier.keys()]), before!.handle)
   }
 }

@@ -41,11 +41,14 @@ export class EventTable extends Table {
   readonly #declared: ReadonlySet<string>
   /** How many events the running command has appended. Null until this process runs its first command. */
   #commandEventCount: number | null = null
+  /** The oldest and the newest number after the running command's last event, which its next event needs. */
+  #range: { readonly oldest: number; readonly newest: number } | null = null
 
   constructor(database: Database, rows: CoreRows, declarations: readonly Events[]) {
     super(database)
     this.#rows = rows
     this.#declared = new Set(declarations.flatMap(({ types }) => types))
+    this.connection.onReset('shop_events', () => (this.#range = null))
     rows.members.created.on(() => {
       // Append `shop.opened` only for a brand-new shop. When a restore creates the cluster, its first event
       // is `shop.restored` instead.
@@ -59,7 +62,8 @@ export class EventTable extends Table {
    */
   createAppender<Types extends readonly string[]>(types: Types): AppendEvent<Types> {
     for (const type of types) assert(this.#declared.has(type), `no module declares the event type ${type}`)
-    return (type, subject, subjectVersion) => this.#insert(this.newest() + 1, type, subject, subjectVersion)
+    return (type, subject, subjectVersion) =>
+      this.#insert((this.#range?.newest ?? this.newest()) + 1, type, subject, subjectVersion)
   }
 
   /**
@@ -73,6 +77,7 @@ export class EventTable extends Table {
   /** Marks the start of a command, so that `listBatch` can tell its events from those of other commands. */
   beginCommand(): void {
     this.#commandEventCount = 0
+    this.#range = null
   }
 
   /** Inserts an event, and deletes the oldest one if the feed is full. */
@@ -82,9 +87,10 @@ export class EventTable extends Table {
     const sql = `INSERT INTO shop_events (number, at_ms, type, subject, subject_version, is_continuation)
       VALUES (?, ?, ?, ?, ?, ?)`
     this.connection.run(sql, number, this.#rows.calendarMs(), type, subject, subjectVersion, isContinuation)
-    const oldest = this.oldest()
-    if (number - oldest - countSkipped(this.#rows.timelines.all(), oldest) >= eventsMax)
-      this.connection.run('DELETE FROM shop_events WHERE number = ?', oldest)
+    const oldest = this.#range?.oldest ?? this.oldest()
+    const isFull = number - oldest - countSkipped(this.#rows.timelines.all(), oldest) >= eventsMax
+    if (isFull) this.connection.run('DELETE FROM shop_events WHERE number = ?', oldest)
+    this.#range = isFull || this.#commandEventCount === null ? null : { oldest, newest: number }
   }
 
   /**

@@ -282,7 +282,7 @@ export class StockTable extends PublishingTable<typeof stockEventTypes> {
     // An order has events of its own.
     if (order === undefined) this.appendEvent('stock.updated', variant)
     this.#store(variant, before, after, index)
-    if (before === null || after === null) this.#isUsed.invalidate()
+    if (after === null || this.#isUsed.get() === 0) this.#isUsed.invalidate()
     // Publish no event about a deleted variant, whose units a canceled order may give back.
     if (canSell(before) !== canSell(after) && this.#variants.findOwner(variant) !== null)
       this.appendEvent(canSell(after) ? 'stock.available' : 'stock.sold-out', variant)

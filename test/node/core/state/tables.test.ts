@@ -82,6 +82,23 @@ describe.each(storageBackends)('ShopStore tables in %s', (_kind, createBackend) 
     expect(shop.versions.after(2_079, 1_000)).toHaveLength(1)
   })
 
+  test('the size of the retained catalog versions follows appended, replaced and rolled-back versions', () => {
+    const { shop } = createBackend().open()
+    const append = (version: number, text: string) => shop.versions.append({ version, text })
+    const measure = (text: string) => JSON.stringify({ version: 1, text }).length
+    append(1, 'a')
+    expect(shop.versions.sizeBytes()).toBe(measure('a'))
+    append(2, 'bb')
+    expect(shop.versions.sizeBytes()).toBe(measure('a') + measure('bb'))
+    append(1, 'ccc')
+    const fail = () => {
+      append(3, 'dddd')
+      throw new Error(`${shop.versions.sizeBytes()} bytes`)
+    }
+    expect(() => shop.transaction(fail)).toThrow(`${measure('ccc') + measure('bb') + measure('dddd')} bytes`)
+    expect(shop.versions.sizeBytes()).toBe(measure('ccc') + measure('bb'))
+  })
+
   test('catalog versions that a snapshot reader still needs are retained beyond the limit', () => {
     const { shop } = createBackend().open()
     const digest = '0'.repeat(64) as Digest

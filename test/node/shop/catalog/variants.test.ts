@@ -150,6 +150,18 @@ describe('a rename that deletes a variant and adds another', () => {
   })
 })
 
+test('a new price of one variant writes only that variant’s row', () => {
+  const machine = createStateMachine()
+  machine.change(clog(sized('A', 'S'), sized('B', 'M')))
+  using run = vi.spyOn(machine.shop['connection'], 'run')
+  machine.change(clog(sized('A', 'S'), sized('B', 'M', 200)))
+  const ids = readIds(machine)
+  expect(run.mock.calls.filter(([sql]) => /(INTO|FROM) variants/.test(sql)).map(([, id]) => id)).toEqual([
+    ids[1],
+  ])
+  expect(ids.map((id) => machine.shop.variants.get(id)?.price)).toEqual([100, 200])
+})
+
 describe('variant ids', () => {
   test('stay the same through a merge, a replacement and a change of SKU, and are never reused after a deletion', () => {
     const shop = createStateMachine()

@@ -134,7 +134,7 @@ async function runBuiltStatements(shop: ShopDatabase): Promise<void> {
     `INSERT INTO orders VALUES (9, 'o', 'a', 'refused', 9, '[]', '{"createdAt":"2020"}')`,
   )
   reportSales(shop)
-  shop['connection'].run(`UPDATE orders SET json = '{"history":[{"kind":"refused"}]}'`)
+  shop['connection'].run(`UPDATE orders SET json = '{"history":[{"kind":"refused"}]}' WHERE log_index = 9`)
   shop.orders.briefsPage({ limit: 1 })
 }
 

@@ -16,6 +16,7 @@ import { handleSignals } from './lifecycle/signals.ts'
 import { logStart, startServing } from './lifecycle/start.ts'
 import { Shutdown } from './lifecycle/stop.ts'
 import { openStorage } from './lifecycle/storage.ts'
+import { startTrimming } from './runtime/malloc-trim.ts'
 
 /**
  * Starts a node and resolves once it listens. It runs until a signal stops the process.
@@ -39,6 +40,7 @@ export async function runNode(
   // which a killed process never reaches. Writing blocks the event loop, for seconds on a busy machine. So it
   // must be over before peers, shoppers and systemd's watchdog expect responses.
   flushCompileCache()
+  startTrimming(context.clock)
 
   // 2. Open the databases.
   const storage = openStorage(context)

@@ -12,4 +12,6 @@ export const runtimeFlags = [
   '--no-parallel-scavenge',
   '--preserve-symlinks',
   '--v8-pool-size=0',
+  // Loading `node:ffi` would write a warning into the log, which otherwise has only JSON.
+  '--disable-warning=ExperimentalWarning',
 ] as const

@@ -34,4 +34,6 @@ export type NodeConfig = {
   readonly electionTimeoutMinMs: number
   readonly electionTimeoutMaxMs: number
   readonly replaceVoterAfterMs: number
+  /** The shortest pause between two comparisons of all rows with those of the voters. */
+  readonly scrubIntervalMs: number
 }

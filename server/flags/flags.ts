@@ -242,6 +242,12 @@ export const nodeFlags = {
     schema: duration,
     fallback: '10m',
   },
+  'scrub-interval': {
+    value: 'TIME',
+    help: 'pause between two comparisons of all rows with those of the voters, which find corruption',
+    schema: duration,
+    fallback: '10m',
+  },
   ...backupFlags,
   'configure-socket': {
     value: 'PATH',
@@ -375,6 +381,7 @@ function toNodeConfig(given: ParsedFlags, hostName: string): NodeConfig {
     electionTimeoutMinMs: given.electionTimeoutMin,
     electionTimeoutMaxMs: given.electionTimeoutMax,
     replaceVoterAfterMs: given.replaceVoterAfter,
+    scrubIntervalMs: given.scrubInterval,
   }
 }
 

@@ -12,10 +12,11 @@ import { Scheduler } from './scheduler.ts'
 /** Counts by event name. */
 export type Tally = { [what: string]: number }
 
-/** The production defaults. */
+/** The production defaults, except that the waits of many minutes are shorter. */
 const times = {
   idleAfterMs: 600_000,
   replaceVoterAfterMs: 20_000,
+  scrubIntervalMs: 60_000,
   cartSyncIntervalMs: 2_000,
   orderWaitMs: 3_000,
   heartbeatMs: 200,

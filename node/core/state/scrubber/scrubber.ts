@@ -24,8 +24,6 @@ import { evaluateRange, type Round, type Sample, type Verdict } from './verdict.
 const pollIntervalMs = 1_000
 /** Delay before the scrubber's first pass over all rows, and after a pass that it could not complete. */
 const retryDelayMs = 5_000
-/** Minimum pause between two passes. */
-export const scrubIntervalMs = 60_000
 /**
  * The pause between scrubber passes is at least this multiple of the last one's duration, to bound the load.
  */
@@ -196,7 +194,7 @@ export class Scrubber {
   }
 
   async #run(): Promise<void> {
-    const { clock, metrics } = this.#options
+    const { clock, metrics, nodeConfig } = this.#options
     const beganMs = clock.monotonicMs()
     this.#isRunning = true
     if (!this.#hasPeers()) this.#unrepaired.delete('rows')
@@ -207,7 +205,9 @@ export class Scrubber {
     if (outcome === 'clean') this.#verifiedAtMs = beganMs
     const nowMs = clock.monotonicMs()
     const pauseMs =
-      outcome === 'incomplete' ? retryDelayMs : Math.max(scrubIntervalMs, pauseFactor * (nowMs - beganMs))
+      outcome === 'incomplete'
+        ? retryDelayMs
+        : Math.max(nodeConfig.scrubIntervalMs, pauseFactor * (nowMs - beganMs))
     this.#dueAtMs = this.#wantedAfterMs > beganMs ? nowMs : nowMs + pauseMs
   }
 

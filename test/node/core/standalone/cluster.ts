@@ -32,6 +32,7 @@ const sharedConfig = {
   electionTimeoutMinMs: 600,
   electionTimeoutMaxMs: 1_000,
   replaceVoterAfterMs: 600_000,
+  scrubIntervalMs: 600_000,
   serverSetSize: 3,
   idleAfterMs: 600_000,
   currency: null,

@@ -1,7 +1,6 @@
 /** The scrubber in simulated clusters: detecting corrupt rows, identifying the node, and repairing it. */
 
 import { expect, test } from 'vitest'
-import { scrubIntervalMs } from '#node/core/state/scrubber/scrubber.ts'
 import { createAccount } from '#node/shop/accounts/commands.ts'
 import { stockedCluster, type ClusterSpec, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
 import { merge, variant } from '#test/fixtures/stores.ts'
@@ -70,7 +69,7 @@ test('the scrubber finds and repairs corruption on the primary while orders are 
   await cluster.waitFor('the first pass is over', () => countPasses(primary) === 1)
   const [order] = primary.stores.shop.orders.page({ limit: 1 }).items
   if (order === undefined) throw new Error('no order was placed')
-  await cluster.runFor(scrubIntervalMs - 2_000)
+  await cluster.runFor(primary.nodeConfig.scrubIntervalMs - 2_000)
   damage(primary, wrongTotal)
   for (let count = 0; countDivergences(primary) === 0 && count < 100; count += 1) {
     await customer.add('SHADE')

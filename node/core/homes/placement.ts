@@ -146,9 +146,12 @@ const migrationLoadPercent = 50
 /**
  * A user's preferred home server is passed over for another member of its zone only if it is clearly more
  * loaded. That means a CPU load that is at least 25 points higher. If the CPU loads are closer, it means both
- * 5% more users per unit of capacity and a difference of more than 4 users.
+ * 5% more users per unit of capacity, and a difference that exceeds its standard deviation.
+ *
+ * Shoppers arrive at random, so the counts of two equally loaded members differ by chance: by about 14 if each
+ * has 100 users. To even that out would forward half of all carts, and relieve no member.
  */
-const tolerance = { loadPercent: 25, ratio: 1.05, users: 4 }
+const tolerance = { loadPercent: 25, ratio: 1.05 }
 /**
  * The CPU loads that allow giving a user a home server in another zone, which adds a round trip to each
  * request. The preferred member must be `overloaded`, and the other member's load must be at most `hasRoom`.
@@ -175,9 +178,11 @@ export function hasRoom({ loadPercent }: Load): boolean {
  */
 export function shouldPassOn(preferred: Load, other: Load, distance: 'near' | 'far'): boolean {
   if (distance === 'far') return preferred.loadPercent >= zoneLoadPercent.overloaded && hasRoom(other)
-  const { loadPercent, ratio, users } = tolerance
+  const { loadPercent, ratio } = tolerance
   const gapPercent = preferred.loadPercent - other.loadPercent
   if (Math.abs(gapPercent) >= loadPercent) return gapPercent > 0
+  // The difference of two Poisson counts has the sum of the counts as its variance.
+  const users = Math.sqrt(preferred.users + other.users)
   return exceeds(preferred, other, ratio, users / Math.max(preferred.capacity, other.capacity))
 }
 

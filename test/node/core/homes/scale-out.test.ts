@@ -150,6 +150,17 @@ describe('new users', () => {
     expect((await measureBusiest([cluster.host('n1')], 20, 30)).most).toBeLessThan(1.25)
   })
 
+  test('mostly stay at the node that got their request, if they choose among the nodes at random', async () => {
+    cluster = await stockedCluster(3)
+    await cluster.runFor(2_000)
+    const count = 1_200
+    for (let number = 0; number < count; number += 1) {
+      await cluster.run(createGuest(cluster.random.pick(cluster.hosts)))
+      await cluster.runFor(25)
+    }
+    expect(countSent('home-assume') / count).toBeLessThan(0.2)
+  })
+
   test.each([
     ['gets requests', 4],
     ['gets no requests', 3],

@@ -43,10 +43,12 @@ export const entriesPerMemberMax = 2_000
 /** Cart replication counts as lagging once a replica has been stale for this many `--cart-sync-interval`s. */
 const deliveredWithinIntervals = 5
 /**
- * How long anti-entropy waits before it syncs a new change, to give the regular replication stream time to
- * deliver it.
+ * How long the replication stream collects edits for a member whose ack no response waits for. A message and
+ * its fsync cost that member far more than one more cart in the message.
  */
-const streamGraceMs = 100
+export const batchDelayMs = 400
+/** How long anti-entropy waits before it syncs a new change, so that the stream can deliver it first. */
+const streamGraceMs = 2 * batchDelayMs
 /**
  * Longest delay between attempts to sync a cart. Retries never stop, because a member that seems dead may be
  * alive.

@@ -1,3 +1,4 @@
+import { clamp } from 'es-toolkit/math'
 import type { CartContext } from '#node/shop/carts/carts-table.ts'
 import {
   cartBatches,
@@ -7,15 +8,18 @@ import {
 } from '#node/shop/carts/messages.ts'
 import type { Change } from '#node/shop/carts/store.ts'
 import type { MemberId, UserId } from '#util/ids.ts'
-import type { CartBacklog } from './backlog.ts'
+import { batchDelayMs, type CartBacklog } from './backlog.ts'
 import { pushTimeoutMs, type CartReplicator } from './replicator.ts'
 
 /**
- * How long edits are batched for a member whose ack the shopper's response does not wait for. The preferred
- * members get each edit at once. If one of them is slow or down, the response uses the ack of a batched
- * member instead, and so is delayed by about this long.
+ * How long a response waits for the acks of the preferred members, which get each edit at once, before the
+ * other members get the edit too (a hedged request: Dean and Barroso, 2013, "The tail at scale"). Within these
+ * bounds, it waits twice as long as the next member's latest ack took. If all members are busy, a further
+ * message would only make them busier.
  */
-const batchDelayMs = 25
+const hedgeDelay = { minMs: 25, maxMs: 250 }
+/** A queue with this many edits is sent at once. Storing them blocks the member for a few milliseconds. */
+const batchSizeMax = 32
 
 /** The edits that wait to be sent to one member, at most one per cart. */
 type Queue = {
@@ -36,6 +40,8 @@ export class CartStream {
   readonly #queues = new Map<MemberId, Queue>()
   /** The sequence numbers of the edits that some member has yet to respond to, in ascending order. */
   readonly #inFlight = new Set<number>()
+  /** How long each member took to acknowledge the latest message that it did acknowledge. */
+  readonly #ackTimesMs = new Map<MemberId, number>()
   #lastSent = 0
   #lastFailed = 0
 
@@ -80,19 +86,25 @@ export class CartStream {
     const waiting = new Set(live)
     let acks = 1
     let needsOtherZone = wanted > 1
-    const cancel = clock.timer(pushTimeoutMs, () => resolve(acks))
+    // Send the edit to one member at once even if the response waits for none, so that it soon has a second copy.
+    const urgentCount = Math.max(1, wanted - 1)
+    const nextAckMs = this.#ackTimesMs.get(live[urgentCount] ?? selfId) ?? 0
+    const hedgeDelayMs = clamp(2 * nextAckMs, hedgeDelay.minMs, hedgeDelay.maxMs)
+    const hedge = (): void => waiting.forEach((member) => this.#hurry(member))
+    const timers = [clock.timer(hedgeDelayMs, hedge), clock.timer(pushTimeoutMs, () => resolve(acks))]
     const onResponse = (member: MemberId, isStored: boolean): void => {
       waiting.delete(member)
       if (isStored) acks += 1
+      else hedge()
       if (isStored && this.#isInOtherZone(member)) needsOtherZone = false
       if (waiting.size === 0) this.#finish(item, acks > others.length)
       const awaitsZone = needsOtherZone && waiting.values().some((other) => this.#isPreferred(other))
       if (waiting.size > 0 && (acks < wanted || awaitsZone)) return
-      cancel()
+      for (const cancel of timers) cancel()
       resolve(acks)
     }
     live.forEach((member, rank) => {
-      this.#deliver(member, item, rank < wanted - 1).then((isStored) => onResponse(member, isStored), reject)
+      this.#deliver(member, item, rank < urgentCount).then((isStored) => onResponse(member, isStored), reject)
     })
     if (wanted <= 1) resolve(acks)
     return promise
@@ -158,19 +170,32 @@ export class CartStream {
     if (earlier?.items.has(item.user)) this.#flush(member, earlier)
     const queue = this.#queues.getOrInsertComputed(member, createQueue)
     queue.items.set(item.user, item)
-    if (isUrgent && !queue.isUrgent) clock.defer(() => this.#flush(member, queue))
+    if (isUrgent || queue.items.size >= batchSizeMax) this.#hurry(member)
     else if (queue.items.size === 1) clock.timer(batchDelayMs, () => this.#flush(member, queue))
-    queue.isUrgent ||= isUrgent
     return queue.acks.promise
+  }
+
+  /** Sends the member's queue, if it has one, in the next iteration of the event loop. */
+  #hurry(member: MemberId): void {
+    const queue = this.#queues.get(member)
+    if (queue === undefined || queue.isUrgent) return
+    queue.isUrgent = true
+    this.#context.clock.defer(() => this.#flush(member, queue))
   }
 
   #flush(member: MemberId, queue: Queue): void {
     if (this.#queues.get(member) !== queue) return
     this.#queues.delete(member)
-    const sent = Array.from(cartBatches(queue.items.values()), (batch) =>
-      this.#replicator.send(member, batch),
-    )
+    const sent = Array.from(cartBatches(queue.items.values()), (batch) => this.#send(member, batch))
     queue.acks.resolve(Promise.all(sent).then((acks) => new Map(acks.flat().map((ack) => [ack.user, ack]))))
+  }
+
+  async #send(member: MemberId, items: readonly CartTransfer[]): Promise<CartAck[]> {
+    const { clock } = this.#context
+    const beganMs = clock.monotonicMs()
+    const acks = await this.#replicator.send(member, items)
+    if (acks.length > 0) this.#ackTimesMs.set(member, clock.monotonicMs() - beganMs)
+    return acks
   }
 }
 

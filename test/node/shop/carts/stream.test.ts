@@ -59,14 +59,30 @@ test('edits are batched into fewer messages for the replica whose ack the shoppe
   const users = await createCarts(cluster, 30)
   const home = cluster.host('n1')
   const served = users.filter((user) => home.parts.homes.isHome(user))
-  for (const user of served) await cluster.add(user, home)
+  for (const user of served) {
+    await cluster.add(user, home)
+    await cluster.runFor(50)
+  }
   await cluster.waitFor('all is delivered', () => cluster.areCartsSettled())
   const pushes = cluster.sent.filter(({ request }) => request.kind === 'cart-push')
   const [fewer, more] = [...Map.groupBy(pushes, ({ to }) => to).values()]
     .map(({ length }) => length)
     .sort((a, b) => a - b)
   expect(more).toBe(served.length)
-  expect(fewer).toBeLessThan(served.length)
+  expect(fewer).toBeLessThan(served.length / 3)
+})
+
+test('if the replica that a response waits for rejects the cart, the other replica gets the edit at once', async () => {
+  const cluster = await stockedCluster(3)
+  const [user] = (await createCarts(cluster, 1)) as [UserId]
+  const home = await cluster.findHome(user, cluster.host('n1'))
+  await cluster.add(user, home)
+  const hasEdit = (host: Host): boolean => host.parts.carts.localView(user)?.total === 2_000
+  startRejectingCarts(cluster.hosts.find((host) => host !== home && hasEdit(host))!)
+  await cluster.runFor(quietMs)
+  const beganMs = cluster.nowMs
+  expect((await cluster.add(user, home)).acks).toBe(2)
+  expect(cluster.nowMs - beganMs).toBeLessThan(25)
 })
 
 test('a cart that is edited continuously does not count as lagging in replication', async () => {

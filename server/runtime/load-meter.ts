@@ -5,9 +5,14 @@ import { createIdleCollector, processHeap } from './idle-gc.ts'
 
 /** The sampling interval of event loop utilization. */
 const loadIntervalMs = 1_000
+/**
+ * The weight of a new sample in the moving average. Under a steady load, single samples differ by 30 points,
+ * and nodes would pass shoppers back and forth.
+ */
+const sampleWeight = 1 / 3
 
 /**
- * Starts sampling event loop utilization, in percent, and returns a getter. It also triggers GC while the
+ * Starts sampling event loop utilization, and returns a getter of its moving average, in percent. It also triggers GC while the
  * node is idle.
  */
 export function startLoadMeter(clock: Clock): () => number {
@@ -16,9 +21,10 @@ export function startLoadMeter(clock: Clock): () => number {
   let percent = 0
   every(clock, loadIntervalMs, () => {
     const now = performance.eventLoopUtilization()
-    percent = performance.eventLoopUtilization(now, last).utilization * 100
+    const samplePercent = performance.eventLoopUtilization(now, last).utilization * 100
+    percent += sampleWeight * (samplePercent - percent)
     last = now
-    collectIfIdle(percent)
+    collectIfIdle(samplePercent)
   })
   return () => percent
 }

@@ -144,19 +144,19 @@ const migrationEndUsers = 2
 const migrationLoadPercent = 50
 
 /**
- * A user's preferred home server is passed over for another member of its zone only if it is clearly more
- * loaded. That means a CPU load that is at least 25 points higher. If the CPU loads are closer, it means both
- * 5% more users per unit of capacity, and a difference that exceeds its standard deviation.
+ * A user's preferred home server is passed over for another member of its zone if it has this many times as
+ * many users per unit of capacity, and the difference exceeds its standard deviation.
  *
  * Shoppers arrive at random, so the counts of two equally loaded members differ by chance: by about 14 if each
  * has 100 users. To even that out would forward half of all carts, and relieve no member.
  */
-const tolerance = { loadPercent: 25, ratio: 1.05 }
+const passOnRatio = 1.05
 /**
- * The CPU loads that allow giving a user a home server in another zone, which adds a round trip to each
- * request. The preferred member must be `overloaded`, and the other member's load must be at most `hasRoom`.
+ * The CPU load from which a member passes users on, whatever their number, and the load up to which a member
+ * takes them. Forwarding a user's requests costs both members, so it only slows a cluster that is busy
+ * throughout.
  */
-const zoneLoadPercent = { overloaded: 80, hasRoom: 50 }
+const passOnLoadPercent = { overloaded: 80, hasRoom: 50 }
 
 /**
  * Returns whether the users per capacity of `from` exceed those of `to` by both the ratio and the difference.
@@ -167,23 +167,21 @@ function exceeds(from: Load, to: Load, ratio: number, difference: number): boole
   return to.capacity > 0 && more > ratio * fewer && more - fewer > difference
 }
 
-/** Returns whether a member's CPU load is low enough for it to take users from another zone. */
+/** Returns whether a member's CPU load is low enough for it to take users that prefer another member. */
 export function hasRoom({ loadPercent }: Load): boolean {
-  return loadPercent <= zoneLoadPercent.hasRoom
+  return loadPercent <= passOnLoadPercent.hasRoom
 }
 
 /**
  * Returns whether `preferred` is so much more loaded than `other` that `other` should become a user's home
- * server.
+ * server. A member in another zone adds a round trip to each request, so only an overload justifies it.
  */
 export function shouldPassOn(preferred: Load, other: Load, distance: 'near' | 'far'): boolean {
-  if (distance === 'far') return preferred.loadPercent >= zoneLoadPercent.overloaded && hasRoom(other)
-  const { loadPercent, ratio } = tolerance
-  const gapPercent = preferred.loadPercent - other.loadPercent
-  if (Math.abs(gapPercent) >= loadPercent) return gapPercent > 0
+  if (!hasRoom(other)) return false
+  if (preferred.loadPercent >= passOnLoadPercent.overloaded) return true
   // The difference of two Poisson counts has the sum of the counts as its variance.
-  const users = Math.sqrt(preferred.users + other.users)
-  return exceeds(preferred, other, ratio, users / Math.max(preferred.capacity, other.capacity))
+  const deviation = Math.sqrt(preferred.users + other.users) / Math.max(preferred.capacity, other.capacity)
+  return distance === 'near' && exceeds(preferred, other, passOnRatio, deviation)
 }
 
 /** Returns the candidates in this node's zone, or else those in the nearest region. */

@@ -144,13 +144,13 @@ const migrationEndUsers = 2
 const migrationLoadPercent = 50
 
 /**
- * A user's preferred home server is passed over for another member of its zone if it has this many times as
- * many users per unit of capacity, and the difference exceeds its standard deviation.
+ * A user's preferred home server is passed over for another member of its zone if it has 5% more users per
+ * unit of capacity, and the difference exceeds both 4 users and its own standard deviation.
  *
  * Shoppers arrive at random, so the counts of two equally loaded members differ by chance: by about 14 if each
  * has 100 users. To even that out would forward half of all carts, and relieve no member.
  */
-const passOnRatio = 1.05
+const tolerance = { ratio: 1.05, users: 4 }
 /**
  * The CPU load from which a member passes users on, whatever their number, and the load up to which a member
  * takes them. Forwarding a user's requests costs both members, so it only slows a cluster that is busy
@@ -180,8 +180,9 @@ export function shouldPassOn(preferred: Load, other: Load, distance: 'near' | 'f
   if (!hasRoom(other)) return false
   if (preferred.loadPercent >= passOnLoadPercent.overloaded) return true
   // The difference of two Poisson counts has the sum of the counts as its variance.
-  const deviation = Math.sqrt(preferred.users + other.users) / Math.max(preferred.capacity, other.capacity)
-  return distance === 'near' && exceeds(preferred, other, passOnRatio, deviation)
+  const users = Math.max(tolerance.users, Math.sqrt(preferred.users + other.users))
+  const difference = users / Math.max(preferred.capacity, other.capacity)
+  return distance === 'near' && exceeds(preferred, other, tolerance.ratio, difference)
 }
 
 /** Returns the candidates in this node's zone, or else those in the nearest region. */

@@ -5,6 +5,7 @@ import {
   isMuchBusier,
   leastLoaded,
   serverSet,
+  shouldPassOn,
   type Load,
 } from '#node/core/homes/placement.ts'
 import type { MemberId, UserId } from '#util/ids.ts'
@@ -54,6 +55,24 @@ describe('server sets (the members that store a user’s data)', () => {
     expect(first / 6_000).toBeLessThan(0.53)
   })
 })
+
+test.each([
+  ['has clearly more users', [130, 40], [100, 40], 'near', true],
+  ['has more users only by chance', [110, 40], [100, 40], 'near', false],
+  ['has clearly more users, but the other is busy too', [130, 90], [100, 60], 'near', false],
+  ['has clearly more users, but the other is in another zone', [130, 40], [100, 40], 'far', false],
+  ['is overloaded', [100, 85], [130, 40], 'far', true],
+] as const)(
+  'a new user is passed on or not if the preferred member %s',
+  (_, own, other, distance, isPassed) => {
+    const toLoad = ([users, loadPercent]: readonly [number, number]): Load => ({
+      users,
+      loadPercent,
+      capacity: 1,
+    })
+    expect(shouldPassOn(toLoad(own), toLoad(other), distance)).toBe(isPassed)
+  },
+)
 
 describe('the least loaded member', () => {
   const loads = new Map<string, Load>([

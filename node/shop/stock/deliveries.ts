@@ -27,7 +27,8 @@ function decideRow(rows: StockRows, delivery: Delivery, row: DeliveryRow, isRepe
   if (rows.variants.findOwner(row.variant) === null) return { outcome: 'unknown', quantity: null }
   const quantity = rows.stock.get(row.variant, store)?.quantity
   if (quantity === undefined) return { outcome: 'untracked', quantity: null }
-  if (source === undefined && includesExpected(rows, row.variant, store, today))
+  // A delivery would add the expected units a second time, and a move would put them on a store's shelf.
+  if (includesExpected(rows, row.variant, source ? source.store : store, today))
     return { outcome: 'preorder', quantity }
   return isRepeated
     ? { outcome: 'repeated', quantity }

@@ -30,7 +30,8 @@ export type Delivery = z.infer<typeof deliverySchema>
 /**
  * What has become of a row of a delivery. Only `received` has changed anything:
  * - `repeated`: the delivery was received before.
- * - `preorder`: the stock already includes the expected units, so they have to be counted instead.
+ * - `preorder`: the stock, or the source of a move, already includes the expected units, so they have to be
+ *   counted instead.
  * - `untracked`, `unknown`: the variant is not tracked, or not in the catalog.
  */
 export const deliveryOutcomeSchema = z.enum(['received', 'repeated', 'preorder', 'untracked', 'unknown'])

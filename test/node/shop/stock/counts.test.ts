@@ -139,6 +139,22 @@ describe('a move', () => {
     ])
   })
 
+  test('takes no pre-order from the main stock until its release, but takes it from a store', () => {
+    const shop = new StockShop()
+    shop.setStores('Hamburg', 'Bonn')
+    const variants = [{ ...variant('vase', 10_000), releaseDate: '2099-01-01' }]
+    shop.run({ kind: 'catalog.write', changes: [replace('vase', { variants })], by: 'test' })
+    const toHamburg = { store: 'hamburg', source: {} }
+    expect(shop.receive('M-1', { vase: 4, mug: 1 }, toHamburg)).toEqual(['preorder', 'received'])
+    expect([shop.units('vase', 'hamburg')[0], shop.stock('vase')]).toEqual([0, 10])
+    shop.count('vase', 2, 0, { store: 'hamburg' })
+    const source = { store: 'hamburg' }
+    expect(shop.receive('M-2', { vase: 1 }, { source, store: 'bonn' })).toEqual(['received'])
+    expect(shop.receive('M-3', { vase: 1 }, { source })).toEqual(['received'])
+    expect(shop.receive('M-4', { vase: 4 }, { ...toHamburg, today: '2099-01-01' })).toEqual(['received'])
+    expect([shop.units('vase', 'hamburg')[0], shop.stock('vase')]).toEqual([4, 7])
+  })
+
   test('needs two different stocks that exist', () => {
     const shop = new StockShop()
     expect(() => shop.receive('M-1', { vase: 1 }, { source: {} })).toThrow('two different stocks')

@@ -71,6 +71,7 @@ function describeSurvivor(survivor: Survivor, backup: Comparison | null): string
       `${formatCount(counts.orders, 'order')}, ${formatCount(counts.accounts, 'account')}. ` +
         'Recover a voter, if one is left',
       'stock, discount codes and invoices are lost in the same way; sold-out variants stay sold out',
+      'other variants may sell without a limit, and stores have no units, until you enter the stock again',
     )
   }
   if (survivor.hasOrders && pulledIndex > lastIndex)

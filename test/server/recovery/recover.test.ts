@@ -338,6 +338,7 @@ describe('souk recover on a surviving non-voter', () => {
     const directory = survivorDirectory({ feed: 'broadcast', applied: 4 })
     const said = await attempt(directory, confirmation)
     expect(said).toContain('THIS NODE WAS NOT A VOTER')
+    expect(said).toContain('other variants may sell without a limit, and stores have no units')
     expect(said).toContain(`repeat with --confirm ${confirmation}-without-orders`)
     expect(
       await attempt(directory, `${confirmation}-without-orders`, crashAt('rebindShop', 'after')),

@@ -262,6 +262,26 @@ test('a non-voter that is recovered as the primary keeps a variant sold out unti
   expect(survivor.api.stock.isSoldOut(lamp)).toBe(false)
 })
 
+test('a recovered non-voter, which never had the quantities, promises no pickup until a store is counted', async () => {
+  const cluster = await stockedCluster(4, { eligible: 3 })
+  const survivor = cluster.hosts[3]!
+  const listStores = () => survivor.stores.shop.availability.listStores(lamp)
+  const stockHamburg = () =>
+    cluster.primary!.api.stock.update([{ variant: lamp, store: 'hamburg', quantity: 2 }])
+  await setLamps(cluster, 0)
+  await cluster.run(cluster.primary!.api.stock.setStores([{ id: 'hamburg', name: 'Hamburg' }], 0))
+  await cluster.run(stockHamburg())
+  await cluster.waitFor('the non-voter knows of the store’s units', () => listStores().length > 0)
+  for (const host of cluster.up) host.kill()
+  await recoverHost(cluster, survivor)
+  survivor.start()
+  await cluster.waitFor('the survivor is primary', () => cluster.primary === survivor)
+  const levels = await cluster.run(survivor.api.stock.getLevels([lamp], { store: 'hamburg' }))
+  expect([levels[0]?.level?.quantity, listStores()]).toEqual([0, []])
+  await cluster.run(stockHamburg())
+  expect(listStores()).toEqual(['hamburg'])
+})
+
 test('all nodes know how many units are on backorder, even after a recovery, and selling such a variant does not count as selling out', async () => {
   const cluster = await stockedCluster(4, { eligible: 3 })
   const survivor = cluster.hosts[3]!

@@ -44,6 +44,7 @@ import {
   isSale,
 } from '#node/shop/orders/ledger/ledger.ts'
 import { getConfirmationDeadline, isExpired } from '#node/shop/orders/ledger/lifecycle.ts'
+import { isOnlyChargedBack } from '#node/shop/orders/ledger/voids.ts'
 import type { Hold, OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderStatus } from '#node/shop/orders/parts.ts'
 import { getUncollectable } from '#node/shop/orders/shipments/cash-on-delivery.ts'
@@ -151,9 +152,19 @@ function nameStatus(shop: AppContext, order: OrderRecord): string {
   if (isCancelledExchange(order)) return t(statusLabels.cancelled)
   if (isExchanged(order) || (isReturned && getCashLedger(order).offset < 0)) return t('Exchanged')
   if (isReturned) return t('Returned')
+  if (status === 'refunded' && isOnlyChargedBack(order)) return t('Charged back')
   if (status === 'shipped' && !hasParcel(order)) return t('Completed')
   if (status !== 'shipped' || !isPickup(order)) return t(statusLabels[status])
   return isCollected(order) ? t('Collected') : t('Ready for pickup')
+}
+
+/** Returns the label of an order's payment state. That state counts a chargeback as a refund. */
+function namePayment(order: OrderRecord, payment: NonNullable<OrderRecord['payment']>): string {
+  if (payment === 'refund-due' && getExpectedLedger(order).balance >= 0) return t('Refund pending')
+  if (findOffsetRecipient(order)) return t('Exchanged')
+  if (payment === 'refunded' && isOnlyChargedBack(order)) return t('Charged back')
+  if (payment === 'partially-refunded' && isOnlyChargedBack(order)) return t('Partially charged back')
+  return t(paymentLabels[payment])
 }
 
 /**
@@ -168,12 +179,6 @@ export function statusBadge(shop: AppContext, order: OrderRecord): Html {
     payment === status ||
     (findOffsetRecipient(order) &&
       (getCashLedger(order).offset === 0 || getCurrent(order).lines.length === 0))
-  const isRefunding = payment === 'refund-due' && getExpectedLedger(order).balance >= 0
-  const paymentLabel = isRefunding
-    ? t('Refund pending')
-    : findOffsetRecipient(order)
-      ? t('Exchanged')
-      : payment && t(paymentLabels[payment])
   const isDueOnDelivery =
     order.paymentMethod === 'on-delivery' && getAmountDue(order) > getUncollectable(order)
   const pickupLabel = isCollected(order) ? t('Partially collected') : t('Partially ready for pickup')
@@ -181,7 +186,7 @@ export function statusBadge(shop: AppContext, order: OrderRecord): Html {
   const isBeingPacked = isOpenStatus(status) && order.packedAt !== undefined
   return html`${badge(nameStatus(shop, order), status)} ${isPartiallyShipped(order) && badge(partialLabel)}
   ${order.holds?.map((hold) => html`${badge(t(holdLabels[hold]), 'hold')} `)}
-  ${isPlain ? '' : badge(paymentLabel ?? '', payment)} ${isBeingPacked && badge(t('Being packed'))}
+  ${isPlain ? '' : badge(namePayment(order, payment), payment)} ${isBeingPacked && badge(t('Being packed'))}
   ${getConfirmationDeadline(order) !== null && badge(t('Unconfirmed'))}
   ${awaitsRelease(shop, order) ? badge(t('Pre-order')) : isBackordered(order) ? badge(t('Backorder')) : ''}
   ${isOverdue(shop, order) ? badge(t('Overdue'), 'hold') : order.isOnInvoice && getAmountDue(order) > 0 && badge(t('On invoice'))}
@@ -247,8 +252,8 @@ const itemsShownMax = 3
 
 /**
  * Renders the first three lines that are left to ship, and a count of the rest. If nothing is left to ship,
- * it lists the items whose return is awaited, or else the order's current items. A line above the items says
- * so if they are not the whole order.
+ * it lists the items whose return is awaited, or else the order's current items, which the total in a list
+ * is for. A line above the items says so if they are other than the current ones.
  */
 export function itemsHtml(order: OrderRecord): Html {
   const awaited = listAwaitedReturns(order).flatMap((one) => pickLines(order, one.lines))

@@ -48,7 +48,7 @@ import { getCashLedger, isOpenStatus, isSale, isUnpaid } from '#node/shop/orders
 import { isExpired } from '#node/shop/orders/ledger/lifecycle.ts'
 import { countPlaces } from '#node/shop/orders/ledger/places.ts'
 import { getOrderAtRevision } from '#node/shop/orders/ledger/state-machine.ts'
-import { sumChargedBack } from '#node/shop/orders/ledger/voids.ts'
+import { isOnlyChargedBack, sumChargedBack } from '#node/shop/orders/ledger/voids.ts'
 import type { OrderRecord, OrderLine } from '#node/shop/orders/order.ts'
 import {
   listUndeliveredLines,
@@ -115,6 +115,8 @@ function nameEvent(order: OrderRecord, event: Exclude<HistoryEvent, { claim: obj
 /** Renders an order's status as a badge. */
 export function statusBadge(i18n: I18n, order: OrderRecord): Html {
   if (isCancelledExchange(order)) return badge(i18n.t('order.cancelled'), 'cancelled')
+  if (order.status === 'refunded' && isOnlyChargedBack(order))
+    return badge(i18n.t('order.chargeback'), order.status)
   const isOffset = order.status === 'refunded' && findOffsetRecipient(order)
   const shipped = isCollected(order) ? 'collected' : nameShipped(order)
   const name = order.status === 'shipped' ? shipped : isOffset ? 'exchanged' : order.status

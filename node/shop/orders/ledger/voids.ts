@@ -97,6 +97,12 @@ export function sumChargedBack(order: OrderRecord, references?: readonly unknown
   return sumBy(chargebacks, ({ kind, amount }) => (kind === 'charged-back' ? amount : -amount))
 }
 
+/** Returns whether money has gone back to the customer, and all of it by chargebacks. */
+export function isOnlyChargedBack(order: OrderRecord): boolean {
+  const chargedBack = sumChargedBack(order)
+  return chargedBack > 0 && chargedBack >= getLedger(order).refunded
+}
+
 function planRefundVoid(
   event: EventOf<'refunded' | 'charged-back'>,
   order: OrderRecord,

@@ -46,6 +46,33 @@ test('the admin does not say that a canceled order was refunded, if the bank has
   expect((await readPages())[0]).toContain('The payment has gone back to the customer.')
 })
 
+const chargeback = { to: 'charged-back', reference: 'bank', amount: 15_000 } as const
+const credit = { to: 'credited', reference: 'credit' } as const
+const shipped = { to: 'shipped' } as const
+test.each([
+  ['canceled', [chargeback, { to: 'cancelled' }], 'Canceled Charged back'],
+  ['canceled first', [{ to: 'cancelled' }, chargeback], 'Charged back'],
+  ['credited in full', [shipped, chargeback, { ...credit, amount: 15_000 }], 'Charged back'],
+  ['credited first', [shipped, { ...credit, amount: 15_000 }, chargeback], 'Charged back'],
+  [
+    'credited in part',
+    [shipped, { ...chargeback, amount: 4_000 }, { ...credit, amount: 4_000 }],
+    'Shipped Partially charged back',
+  ],
+] as const)(
+  'no badge calls an order refunded that was charged back and %s',
+  async (_name, changes, badges) => {
+    const { change, readPages } = await start()
+    for (const one of changes) await change(one)
+    const [admin, own] = (await readPages()).map((words) => /Order S-\d+ (?!·).{60}/.exec(words)?.[0])
+    expect(admin).toContain(badges)
+    expect([admin, own]).toEqual([
+      expect.not.stringMatching(/refunded/i),
+      expect.not.stringMatching(/refunded/i),
+    ])
+  },
+)
+
 test('the sum in the email about a refund leaves out chargebacks', async () => {
   const { app, change } = await start()
   await change({ to: 'shipped' })

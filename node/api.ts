@@ -53,6 +53,8 @@ export function createApi({ parts, services }: ClusterNode<EssentialModules>) {
     self: { node: nodeConfig.node, url: nodeConfig.nodeUrl },
     /** Returns the id of this cluster, or null before the node has joined one. A restore changes it. */
     clusterId: () => stores.log.identity().clusterId,
+    /** Returns the ids of the clusters from which this one was restored or recovered, oldest first. */
+    listFormerClusters: () => stores.shop.timelines.all().map(({ parent }) => parent),
     /** The clocks for everything that expires. They do not depend on this node's wall clock. */
     clusterTime: parts.clusterTime as ClusterTime,
     /** Returns whether the cluster has reached a feature level, so that no node runs an older release. */

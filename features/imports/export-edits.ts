@@ -176,21 +176,22 @@ export function selectEdits(
 }
 
 /**
- * Calls `select`, and first settles whose export the product is from. A note of another cluster that names
- * one of the product's variants is from before a restore, or from a shop that was copied. Its unedited values
- * may be old, or what staff want back. So `keepsShop` is asked, if the shop has other values.
+ * Calls `select`, and first settles whose export the product is from. A note of another cluster is from before
+ * a restore, or from a shop that was copied, if it has one of the `formerOrigins` or names one of the product's
+ * variants. Its unedited values may be old, or what staff want back. So `keepsShop` is asked, if the shop has
+ * other values, or lacks the product.
  */
 export function selectByOrigin<Selected>(
   { variants }: Pick<Product, 'variants'>,
-  comparison: Comparison,
+  comparison: Comparison & { readonly formerOrigins: readonly string[] },
   keepsShop: () => boolean,
   select: (comparison: Comparison) => Selected,
 ): Selected {
-  const { before, origin, restores } = comparison
+  const { before, origin, formerOrigins, restores } = comparison
   const notes = variants.flatMap(({ exportedValues }) => exportedValues ?? [])
-  if (restores || before === null || notes.every((note) => note.origin === origin)) return select(comparison)
-  const ids = new Set(before.variants.map(({ id }) => mark(id)))
-  const related = notes.find(({ id }) => ids.has(id))
+  if (restores || notes.every((note) => note.origin === origin)) return select(comparison)
+  const ids = new Set(before?.variants.map(({ id }) => mark(id)))
+  const related = notes.find((note) => ids.has(note.id) || formerOrigins.includes(note.origin))
   if (related === undefined || related.origin === origin) return select(comparison)
   const adopted = { ...comparison, origin: related.origin }
   let keptCount = 0

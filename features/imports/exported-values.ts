@@ -118,8 +118,17 @@ export function markVariant(variant: VariantPatch, name: (typeof variantNames)[n
 }
 
 /** Returns the mark that keeps a note from applying in another shop, or to a copy under another handle. */
-export function markOrigin(cluster: string | null, handle: Handle): string {
+function markOrigin(cluster: string | null, handle: Handle): string {
   return mark([cluster, handle])
+}
+
+/** The id of this cluster, and those of the clusters from which it was restored or recovered. */
+export type Clusters = { readonly cluster: string | null; readonly formerClusters: readonly string[] }
+
+/** Returns the origin of a product's notes in this cluster, and in each former cluster. */
+export function markOrigins({ cluster, formerClusters }: Clusters, handle: Handle) {
+  const formerOrigins = formerClusters.map((former) => markOrigin(former, handle))
+  return { origin: markOrigin(cluster, handle), formerOrigins }
 }
 
 /** Returns the note of each variant. A hidden cost has no mark, because trying all amounts would reveal it. */

@@ -27,7 +27,7 @@ import { changeSizeBytesMax, type LineChange } from './batches.ts'
 import { readCsvProducts, type CsvOptions } from './csv/products.ts'
 import { selectByOrigin, selectEdits } from './export-edits.ts'
 import { parseExportedStock, selectStock } from './exported-stock.ts'
-import { markOrigin, parseExportedValues } from './exported-values.ts'
+import { markOrigins, parseExportedValues } from './exported-values.ts'
 import type { FileVariant } from './formats/format.ts'
 import { listChosenFields } from './kinds.ts'
 import { checkCount } from './limits.ts'
@@ -115,6 +115,7 @@ async function* readCsvChanges(run: Run, csv: OpenedFile): AsyncGenerator<LineCh
     restores,
     keepsShop: (product) => questions.ask(editsQuestion, product) === 'keep',
     cluster: shop.node.clusterId(),
+    formerClusters: shop.node.listFormerClusters(),
     currency: catalog.currency(),
     sellsGiftCards: settings.read(giftCardSetting).value.isMultiPurpose,
     current: (handle) => catalog.product(handle),
@@ -212,14 +213,15 @@ function toJsonChange(
   line: number,
 ): LineChange | null {
   const { handle, previousHandle } = product
-  const { catalog, clusterId } = shop.node
+  const { catalog, clusterId, listFormerClusters } = shop.node
+  const clusters = { cluster: clusterId(), formerClusters: listFormerClusters() }
   const exportedHandle = previousHandle ?? handle
   const isExported = product.variants.some((one) => (one.exportedStock ?? one.exportedValues) !== undefined)
   const before = isExported ? (catalog.product(exportedHandle) ?? catalog.product(handle)) : null
   const warn: Warn = (code, message) => tally.warnings.add(code, message, { handle, line })
   const edits = selectByOrigin(
     product,
-    { before, origin: markOrigin(clusterId(), exportedHandle), restores, warn },
+    { before, ...markOrigins(clusters, exportedHandle), restores, warn },
     () => questions.ask(editsQuestion, { handle, line }) === 'keep',
     (comparison) => selectEdits(product, comparison),
   )

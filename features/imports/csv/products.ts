@@ -4,7 +4,7 @@ import { setImmediate } from 'node:timers/promises'
 import type { ImportTally, LineChange } from '#features/imports/batches.ts'
 import { selectByOrigin, selectEditedCells } from '#features/imports/export-edits.ts'
 import { selectStock } from '#features/imports/exported-stock.ts'
-import { markOrigin } from '#features/imports/exported-values.ts'
+import { markOrigins, type Clusters } from '#features/imports/exported-values.ts'
 import { openFormat } from '#features/imports/formats/detect.ts'
 import type {
   FileProduct,
@@ -40,16 +40,15 @@ import { ValueReader, type FileValues } from './values.ts'
 export type RowSpool = Pick<Spool, 'appendLine' | 'lines'>
 
 /** What a CSV import needs to know about the shop and the request. */
-export type CsvOptions = FormatContext & {
-  readonly currency: Currency
-  readonly deletesVariants: boolean
-  /** The id of this cluster. */
-  readonly cluster: string | null
-  /** Whether the unedited cells of Souk's own export apply too. */
-  readonly restores: boolean
-  /** Asks whether the shop's values stay if an export from before a restore has other values. */
-  readonly keepsShop: (product: { handle: Handle; line: number }) => boolean
-}
+export type CsvOptions = FormatContext &
+  Clusters & {
+    readonly currency: Currency
+    readonly deletesVariants: boolean
+    /** Whether the unedited cells of Souk's own export apply too. */
+    readonly restores: boolean
+    /** Asks whether the shop's values stay if an export from before a restore has other values. */
+    readonly keepsShop: (product: { handle: Handle; line: number }) => boolean
+  }
 
 type SpooledRow = [RowOwner, RowArguments, language?: string]
 
@@ -196,7 +195,7 @@ function readProduct(
   copies: ReadonlyMap<string, Rows>,
   inFile: ReadonlyMap<Handle, number>,
 ): LineChange | null {
-  const { table, reader, tally, ignored, current, deletesVariants, cluster, restores } = csv
+  const { table, reader, tally, ignored, current, deletesVariants, restores } = csv
   let isMalformed = false
   for (const row of rows) {
     const reason = checkRow(table, row)
@@ -221,7 +220,7 @@ function readProduct(
     values.checkErrorValues(rows)
     const product = selectByOrigin(
       whole,
-      { before, origin: markOrigin(cluster, handle), restores, warn },
+      { before, ...markOrigins(csv, handle), restores, warn },
       () => csv.keepsShop({ handle, line }),
       (comparison) => selectEditedCells(whole, comparison),
     )

@@ -3,6 +3,7 @@
 import { parse } from 'csv-parse/sync'
 import { stringify } from 'csv-stringify/sync'
 import { expect, test } from 'vitest'
+import { restoreShop } from '#test/fixtures/restored-shop.ts'
 import { asAdmin, fetchFrom } from '#test/fixtures/shop.ts'
 import { listWarnings, startImportingShop } from './importing-shop.ts'
 
@@ -128,6 +129,36 @@ test('an export of another cluster with the same variants, as after a restore, i
   await restored.load(edited, '?answers=edits=keep')
   expect([restored.product('rug').status, restored.prices('rug')]).toEqual(['archived', [8_500]])
 })
+
+test.each(['csv', 'jsonl'])(
+  'after a restore, an earlier export as %s asks before it brings back what was deleted, renamed or replaced',
+  async (format) => {
+    const { app: lost } = await startImportingShop()
+    const send = async (method: string, handle: string, json?: object) => {
+      const options = { method, headers: asAdmin, ...(json && { json }) }
+      expect((await fetchFrom(lost, `/api/admin/products/${handle}`, options)).status).toBeLessThan(300)
+    }
+    const sized = (Size: string) => [{ options: { Size }, price: { amount: 900, currency: 'USD' } }]
+    for (const handle of ['cap', 'hat', 'mug', 'rug'])
+      await send('PUT', handle, { title: handle, variants: sized('S') })
+    const body = (await fetchFrom(lost, `/api/admin/export?format=${format}`, { headers: asAdmin })).text
+    await send('DELETE', 'cap')
+    await send('PATCH', 'hat', { handle: 'fedora' })
+    await send('PUT', 'mug', { title: 'mug', variants: [...sized('S'), ...sized('L')] })
+    await send('PUT', 'mug', { title: 'mug', variants: sized('L') })
+    const app = await restoreShop(lost)
+    const type = format === 'csv' ? 'text/csv' : 'application/jsonl'
+    const load = async (query: string) =>
+      (await fetchFrom(app, `/api/admin/import?${query}`, { body, type, headers: asAdmin })).json
+    expect((await load('dryRun=true'))['questions']).toMatchObject([
+      { id: 'edits', products: [{ handle: 'cap' }, { handle: 'hat' }, { handle: 'mug' }] },
+    ])
+    expect(await load('answers=edits=keep')).toMatchObject({ created: 0, updated: 0 })
+    // JSON Lines name the variant of the hat by its id, which the fedora has.
+    const created = format === 'csv' ? 2 : 1
+    expect(await load('answers=edits=overwrite')).toMatchObject({ created, updated: 1 })
+  },
+)
 
 test.each(['stock=yes', 'colour=keep', 'stock'])('the answer %s is refused', async (answers) => {
   const { load, prices } = await startImported()

@@ -4,8 +4,8 @@
 
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { staffSetting } from '#node/shop/staff/person.ts'
-import { restoredCluster, takeBackup } from '#test/fixtures/backups.ts'
 import { recoverHost } from '#test/fixtures/recovered-host.ts'
+import { restoreShop } from '#test/fixtures/restored-shop.ts'
 import {
   asAdmin,
   createTestNode,
@@ -29,19 +29,13 @@ function openApp(host: Host): TestNode {
   return app
 }
 
-async function restore(lost: TestNode): Promise<TestNode> {
-  const cluster = await restoredCluster(await takeBackup(lost.host), { nodes: 1 })
-  onTestFinished(cluster.scheduler.runInRealTime(20))
-  return openApp(cluster.primary!)
-}
-
 describe('after a restore', () => {
   test('no staff session or link is valid, and only owners can log in until one of them confirms the staff', async () => {
     const { app: lost } = await startShop()
     const ada = await hire(lost, 'Ada', 'owner')
     const pat = await hire(lost, 'Pat', 'packer')
     const { token } = await invite(lost, 'Bo', 'owner')
-    const app = await restore(lost)
+    const app = await restoreShop(lost)
     expect((await app.node.audit.list({ q: 'pat', type: 'staff', limit: 9 })).items).toHaveLength(2)
     expect(await isLoggedIn(ada.client, app)).toBe(false)
     expect(await isLoggedIn(pat.client, app)).toBe(false)
@@ -63,7 +57,7 @@ describe('after a restore', () => {
       headers: asAdmin,
       json: { role: 'orders' },
     })
-    const { client } = await logIn(await restore(lost), 'Ada')
+    const { client } = await logIn(await restoreShop(lost), 'Ada')
     expect((await client.get('/admin/keys')).text).toMatch(/suspended keys work again[^]*erp[^]*Suspended/)
     await client.post('/admin/staff/review', {})
     expect((await client.get('/admin/keys')).text).not.toMatch(/suspended/i)
@@ -78,7 +72,7 @@ describe('after a restore', () => {
       const { app: lost } = await startShop()
       if (hasOwner) await hire(lost, 'Ada', 'owner')
       const asKey = await createKey(lost, 'erp')
-      const app = await restore(lost)
+      const app = await restoreShop(lost)
       expect(await read(app, asKey)).toMatchObject({
         status: 403,
         json: { detail: expect.stringContaining('confirmed the staff and the keys at /admin/staff') },
@@ -95,7 +89,7 @@ describe('after a restore', () => {
   test('neither a new owner nor a change of its role confirms an old API key', async () => {
     const { app: lost } = await startShop()
     const asKey = await createKey(lost, 'erp')
-    const app = await restore(lost)
+    const app = await restoreShop(lost)
     await hire(app, 'Ada', 'owner')
     await createKey(app, 'erp', 'reader')
     expect((await read(app, asKey)).status).toBe(403)
@@ -104,7 +98,7 @@ describe('after a restore', () => {
   test('a new API key works at once, but can’t confirm the old keys', async () => {
     const { app: lost } = await startShop()
     await createKey(lost, 'erp')
-    const app = await restore(lost)
+    const app = await restoreShop(lost)
     const asNewKey = await createKey(app, 'bank')
     expect((await read(app, asNewKey)).status).toBe(200)
     expect((await fetchFrom(app, reviewPath, { headers: asNewKey, json: {} })).status).toBe(403)

@@ -11,7 +11,7 @@ import type { ShippingOption } from './shipping.ts'
 export type Method = Pick<ShippingOption, 'name' | 'pickup'>
 
 export const blockageSchema = z.object({
-  /** The filter that refuses the first of the lines. */
+  /** The filter that refuses the first of the lines, or `stock` if they are in no one store together. */
   reason: z.enum(['shipping-class', 'stock']),
   /** The indexes of the lines, ascending. */
   lines: z.array(z.int()),
@@ -56,6 +56,17 @@ function findBlockage(filters: readonly MethodFilter[], methods: readonly Method
 }
 
 /**
+ * Returns whether each line that no delivery takes could be picked up by itself. For example, gas is for pickup
+ * only, and the store that has it lacks the cart's mug. Another address would not help then.
+ */
+function isSplitByStock(filters: readonly MethodFilter[], methods: readonly Method[], blockage: Blockage) {
+  const refusals = methods
+    .filter((method) => !isDelivery(method))
+    .map((method) => new Set(filters.flatMap(({ listRefused }) => listRefused(method))))
+  return !blockage.isSeparable && blockage.lines.every((line) => refusals.some((lines) => !lines.has(line)))
+}
+
+/**
  * Returns the `found` options that the filters allow, and the one to use: that with the `wanted` name, or else
  * the first. A filter never turns the default into a pickup, because the shopper expects a parcel. So `chosen`
  * can be null although options are left.
@@ -76,5 +87,7 @@ export function chooseMethod(
   const chosen = left.find((option) => isPickupUsual || isDelivery(option)) ?? null
   const missed =
     chosen !== null ? found.filter(({ name }) => name === wanted) : deliveries.length > 0 ? deliveries : found
-  return { options, chosen, blockage: findBlockage(filters, missed) }
+  const blockage = findBlockage(filters, missed)
+  const isSplit = options.length === 0 && blockage !== undefined && isSplitByStock(filters, found, blockage)
+  return { options, chosen, blockage: isSplit ? { ...blockage, reason: 'stock' } : blockage }
 }

@@ -5,6 +5,7 @@ import { shippingRate } from '#test/fixtures/checkout.ts'
 import { asAdmin, fetchFrom, type Json } from '#test/fixtures/shop.ts'
 import { Shopper } from '#test/fixtures/shopper.ts'
 import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
+import { put } from '#test/http/shop/currency/german-shop.ts'
 import { berlin, costs, openPaddleShop, rates, toText } from '#test/http/shop/quotes/paddle-shop.ts'
 
 const today = { shippingMethod: 'Hamburg today' }
@@ -60,6 +61,24 @@ describe('a store’s pickup', () => {
       shipping: { pickup: { store: 'hamburg' } },
     })
     expect(await readQuantities()).toEqual([0, 10])
+  })
+
+  test('that lacks a part of the cart is no reason to ask for another address, if an item is for pickup only', async () => {
+    const { app, quote, set, setRates, setClasses } = await openShop()
+    await setRates([
+      rates[0]!,
+      createPickup('Hamburg today', 'hamburg'),
+      createPickup('Munich today', 'munich'),
+    ])
+    await setClasses([{ id: 'gas', name: 'Gas', routes: [] }])
+    await put(app, 'gas', 800, { shippingClass: 'gas' })
+    await set('gas', 5)
+    const explain = async () => (await quote(['gas', 'jacket']))['shippingRefusal']!['message']
+    await set('gas', 1, 'munich')
+    expect(await explain()).toBe('Not all items are in stock in one place. Order these separately: gas.')
+    // Without a store that has the gas, an order of its own would be refused too.
+    await set('gas', 0, 'munich')
+    expect(await explain()).toContain('gas. Remove them')
   })
 
   test('must be chosen even if it is the shop’s only method', async () => {

@@ -104,6 +104,10 @@ function reviewForm({ shop, staff }: AdminVisit, review: Review, page: OrderPage
       'If you track <a>stock</a>, receive the deliveries and moves since the backup again. Then count it, in each store too.',
       '/admin/stock',
     ),
+    tLink(
+      'If you have restored a backup file, repeat the <a>erasures</a> since that backup. Their data may be back.',
+      '/admin/erasures',
+    ),
     shop.node.groups.list().length > 0 &&
       t(
         'Members that you removed from a customer group since the backup are back, and get its prices again.',

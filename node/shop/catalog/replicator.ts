@@ -135,7 +135,7 @@ export class CatalogReplicator {
     for (const { version } of collectEffects(batch, versionCreated)) {
       changed = true
       this.#options.metrics.add('catalog_versions_applied_total')
-      if (this.#mustBroadcast()) {
+      if (this.#options.raftDriver.raft.role === 'primary' && this.#options.members.list().length > 1) {
         this.#options.metrics.add('catalog_broadcasts_total')
         for (const record of this.#options.shop.versions.after<CatalogVersionRecord>(version - 1, 1) ?? [])
           this.#options.rpc.publish(catalogTopic, record)
@@ -145,12 +145,6 @@ export class CatalogReplicator {
       }
     }
     if (changed) this.refresh()
-  }
-
-  /** Returns whether this node is the primary of a cluster with non-voters. Voters need only the log. */
-  #mustBroadcast(): boolean {
-    const { role, config } = this.#options.raftDriver.raft
-    return role === 'primary' && this.#options.members.list().some(({ id }) => !config.voters.includes(id))
   }
 
   #reportDivergence(version: CatalogVersion, against: string): void {

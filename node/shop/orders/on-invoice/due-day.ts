@@ -1,6 +1,5 @@
 /** Finds the day on which an invoice is due. That needs the rules of time zones, so only reads may use this file. */
 
-import { parseInstant } from '#node/core/log/outcome.ts'
 import { dayMs } from '#util/durations.ts'
 import { Temporal } from '#util/temporal.ts'
 import type { InvoiceDue } from './invoice-due.ts'
@@ -13,7 +12,8 @@ export function toDueTime({ from, days, timeZone }: InvoiceDue): Temporal.ZonedD
 /** Returns whether the due day has ended. */
 export function hasPassed(due: InvoiceDue, nowMs: number): boolean {
   // The time zone's rules are slow, and matter only near the due day. No zone has ever shifted by more than a day.
-  const sinceMs = nowMs - parseInstant(due.from) - due.days * dayMs
+  // oxlint-disable-next-line no-restricted-globals -- This reads no clock.
+  const sinceMs = nowMs - Date.parse(due.from) - due.days * dayMs
   if (Math.abs(sinceMs) > 2 * dayMs) return sinceMs > 0
   return toDueTime(due).add({ days: 1 }).startOfDay().epochMilliseconds <= nowMs
 }

@@ -227,7 +227,7 @@ function downloadHtml(summary: MonthEnd): Html | '' {
   const isLarge = count > quickDocumentsMax
   const marks = Object.entries({ point: t('CSV with decimal points'), comma: t('CSV with decimal commas') })
   const contents = t(
-    '{count, plural, one {# document} other {# documents}} as PDF, with their list and these sums as CSV.',
+    '{count, plural, one {# document} other {# documents}} as PDF, with their list, these sums and the payments as CSV.',
     { count },
   )
   const advice = isLarge

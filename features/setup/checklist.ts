@@ -92,7 +92,7 @@ const definitions = {
     path: '/admin/new',
     check(shop) {
       if (hasOwnProduct(shop)) return null
-      return t('Add one and set its status to Active, or import a file from Shopify or WooCommerce.')
+      return t('Add one and publish it, or import a file from Shopify or WooCommerce.')
     },
   },
   seller: {

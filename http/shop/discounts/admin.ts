@@ -233,7 +233,7 @@ const formPages = editPages({
       ? nameDiscount(stored.value)
       : visit.context.req.query('automatic')
         ? t('Add promotion')
-        : t('Add discount'),
+        : t('Add code'),
     badge: stored ? html`${statusBadge(visit.shop, stored.value)} ${usesHtml(visit, stored.value)}` : '',
     listLabel: t('Discounts'),
     deleteWarning: msg('Orders that used it keep their discount.'),

@@ -23,8 +23,9 @@ import { section, disclosure, asPair, type Content } from '#http/core/ui/forms/f
 import { buttonForm, type FormPage } from '#http/core/ui/forms/form-page.ts'
 import { Input } from '#http/core/ui/forms/input.ts'
 import { InputTypes } from '#http/core/ui/forms/inputs.ts'
-import { msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
+import { msg, t, tHtml, tLink } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
+import { manualPath } from '#http/core/ui/manual-links.ts'
 import { deliveriesHtml, readerStateHtml } from '#http/shop/events/deliveries.ts'
 import { eventIdField, mayReadMail } from '#http/shop/mail/actions.ts'
 import { defaultMailLimits, mailLimitMax, mailSetting, type Audience } from '#node/shop/mail/mail.ts'
@@ -62,8 +63,9 @@ function offHtml({ nodes }: MailStatus): Html {
   const howToEnable = tHtml(
     'To turn email on, ask your email provider for its SMTP details, and save them in a file as one line, such as <code>smtp://USER:PASSWORD@smtp.example.com:587</code>. Emails about earlier orders are not sent.',
   )
-  const whereToSave = tHtml(
-    'With the launcher, name the file <code>.souk/smtp-url</code> and restart the shop. On servers, start every node with <code>--smtp-url-file</code>. See <code>docs/merchant/open.md</code>.',
+  const whereToSave = tLink(
+    'With the launcher, name the file <code>.souk/smtp-url</code> and restart the shop. On servers, run <code>sudo souk configure --smtp-url-file FILE</code>. See <a>the guide to email</a>.',
+    `${manualPath}/operating/email.md`,
   )
   return html`<p>${badge(t('off'))} ${t('No SMTP server is set up, so the shop sends no emails.')}</p>
     <p>${howToEnable}</p>

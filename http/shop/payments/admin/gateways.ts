@@ -5,8 +5,9 @@ import type { AppContext } from '#http/core/context.ts'
 import { relativeTime } from '#http/core/ui/admin-components.ts'
 import { paragraph, smallText, table, textLink } from '#http/core/ui/components.ts'
 import { disclosure } from '#http/core/ui/forms/fields.ts'
-import { linkTo, msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
+import { linkTo, msg, t, tHtml, tLink } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { manualPath } from '#http/core/ui/manual-links.ts'
 import { dashboardProblems } from '#http/shop/dashboard/slots.ts'
 import { orderHref } from '#http/shop/orders/admin/components.ts'
 import { reviewPath } from '#http/shop/orders/admin/holds.ts'
@@ -228,10 +229,10 @@ export async function gatewaySections(shop: AppContext): Promise<Html> {
   const connected = [...groupConnections(status).values()].filter((group) => group.length > 0)
   const setups = {
     stripe: msg(
-      'To accept cards and wallets, save your Stripe secret key in a file. With the launcher, name it <code>.souk/stripe-key</code> and restart the shop. On servers, start every node with <code>--stripe-key-file</code>. The key is never stored in the shop or its backups. See <code>docs/merchant/stripe.md</code>.',
+      'To accept cards and wallets, save your Stripe secret key in a file. With the launcher, name it <code>.souk/stripe-key</code> and restart the shop. On servers, run <code>sudo souk configure --stripe-key-file FILE</code>. The key is never stored in the shop or its backups. See <a>the guide to Stripe</a>.',
     ),
     paypal: msg(
-      'To accept PayPal, save your app’s credentials in a file. With the launcher, name it <code>.souk/paypal-credentials</code> and restart the shop. On servers, start every node with <code>--paypal-credentials-file</code>. See <code>docs/merchant/paypal.md</code>.',
+      'To accept PayPal, save your app’s credentials in a file. With the launcher, name it <code>.souk/paypal-credentials</code> and restart the shop. On servers, run <code>sudo souk configure --paypal-credentials-file FILE</code>. See <a>the guide to PayPal</a>.',
     ),
   }
   const lacking = Object.entries(setups).filter(([id]) => connected.every(([one]) => one!.gateway !== id))
@@ -240,7 +241,7 @@ export async function gatewaySections(shop: AppContext): Promise<Html> {
   </ul>`
   return html`<div id="gateways">
     ${problems.length > 0 && list} ${connected.map((group) => gatewayHtml(shop, group))}
-    ${lacking.map(([, text]) => paragraph(tHtml(text)))}
+    ${lacking.map(([id, text]) => paragraph(tLink(text, `${manualPath}/merchant/${id}.md`)))}
   </div>`
 }
 

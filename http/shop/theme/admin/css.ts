@@ -81,7 +81,7 @@ export const cssPages = editPages({
         isVerbatim: true,
         lengthMax: themeLimits.cssLength,
         hint: t(
-          'It applies to the storefront and the checkout. docs/extending/theme.md lists the properties and classes that never change.',
+          'It applies to the storefront and the checkout. This page’s Help lists the properties and classes that never change.',
         ),
         attributes: html`spellcheck="false"`,
       })

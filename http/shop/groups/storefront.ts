@@ -112,17 +112,46 @@ function formatProduct(
   return [prices.size > variantsAheadMax ? JSON.stringify({ card }) : whole, whole]
 }
 
-/** The results of `formatProduct` by group, language, currency and handle, each with the version that it is of. */
-const getFormatted = defineService(
-  () =>
-    new SizedCache<string, { readonly version: string; readonly texts: readonly [string, string] }>(
-      8 * 2 ** 20,
-    ),
+/** Returns a product's items of `GET /api/member-prices` as JSON, without the brackets of their list. */
+function serializePrices(shop: AppContext, group: GroupId, product: Product): readonly [items: string] {
+  const items = Array.from(listPrices(shop, group, product), ([variant, amount]) => ({
+    variant,
+    price: serializeMoney(amount, getCurrency(shop)),
+  }))
+  return [JSON.stringify(items).slice(1, -1)]
+}
+
+/** The results of `listCached` by format, group, language, currency and handle, each with the version that it is of. */
+const getCache = defineService(
+  () => new SizedCache<string, { readonly version: string; readonly texts: readonly string[] }>(8 * 2 ** 20),
 )
 
-function findActive({ node }: AppContext, handle: Handle): Product | null {
-  const product = node.catalog.product(handle)
-  return product?.status === 'active' ? product : null
+const formats = { script: formatProduct, api: serializePrices }
+
+/** Returns the texts of each active product in one of the `formats`, by handle. */
+async function listCached(
+  shop: AppContext,
+  group: GroupId,
+  handles: readonly Handle[],
+  format: keyof typeof formats,
+) {
+  const cache = getCache(shop)
+  const version = shop.node.memberPrices.version(group)
+  const prefix = `${format} ${group} ${shop.i18n.locale} ${getCurrency(shop).code} `
+  const slice = shop.node.createTimeSlice()
+  const found: [Handle, readonly string[]][] = []
+  for (const handle of handles) {
+    let known = cache.get(prefix + handle)
+    if (known?.version !== version) {
+      await slice.step()
+      const product = shop.node.catalog.product(handle)
+      if (product?.status !== 'active') continue
+      known = { version, texts: formats[format](shop, group, product) }
+      cache.set(prefix + handle, known, 300 + handle.length + 2 * known.texts.at(-1)!.length)
+    }
+    found.push([handle, known.texts])
+  }
+  return found
 }
 
 /** Responds to `member-prices.js` with formatted prices. The product that is `opened` has those of all variants. */
@@ -131,22 +160,9 @@ async function respondToScript(visit: Visit): Promise<Response> {
   const { products, opened } = checkQuery(getQueryValues(context), pageQuery)
   const group = session && (await shop.node.groups.findForUser(session.claims.user))?.group.id
   if (!group) return withCookies(shop.responses.json({ products: {} }), updateCookie(visit, false))
-  const formatted = getFormatted(shop)
-  const version = shop.node.memberPrices.version(group)
-  const prefix = `${group} ${shop.i18n.locale} ${getCurrency(shop).code} `
-  const slice = shop.node.createTimeSlice()
-  const entries: string[] = []
-  for (const handle of products) {
-    let known = formatted.get(prefix + handle)
-    if (known?.version !== version) {
-      await slice.step()
-      const product = findActive(shop, handle)
-      if (product === null) continue
-      known = { version, texts: formatProduct(shop, group, product) }
-      formatted.set(prefix + handle, known, 300 + handle.length + 2 * known.texts[1].length)
-    }
-    entries.push(`${JSON.stringify(handle)}:${known.texts[handle === opened ? 1 : 0]}`)
-  }
+  const entries = (await listCached(shop, group, products, 'script')).map(
+    ([handle, texts]) => `${JSON.stringify(handle)}:${texts[handle === opened ? 1 : 0]}`,
+  )
   const label = JSON.stringify(shop.i18n.t('product.yourPrice'))
   return shop.responses.jsonText(`{"label":${label},"products":{${entries.join()}}}`)
 }
@@ -174,16 +190,9 @@ export const memberPriceRoutes = [
       problems: ['no-primary'],
       handler: async ({ shop, user, query }) => {
         const group = (await shop.node.groups.findForUser(user))?.group.id
-        const items = await shop.node
-          .createTimeSlice()
-          .map(group === undefined ? [] : query.products, (handle) => {
-            const product = findActive(shop, handle)
-            return Array.from(product ? listPrices(shop, group!, product) : [], ([variant, amount]) => ({
-              variant,
-              price: serializeMoney(amount, getCurrency(shop)),
-            }))
-          })
-        return { items: items.flat() }
+        const found = group === undefined ? [] : await listCached(shop, group, query.products, 'api')
+        const items = found.flatMap(([, texts]) => texts).filter((text) => text !== '')
+        return shop.responses.jsonText(`{"items":[${items.join()}]}`)
       },
     }),
   ]),

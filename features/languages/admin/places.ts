@@ -27,6 +27,17 @@ const fieldLabels = new Map([
   ['alt', msg('Alt text')],
 ])
 
+/** The labels of the checkout's texts, each with a pattern of its places. */
+const checkoutLabels = [
+  [/^shipping\/classes\//, msg('Shipping class')],
+  [/^shipping\/\d+\/name$/, msg('Shipping method')],
+  [/^shipping\/\d+\/instructions$/, msg('Pickup')],
+  [/^payments\/bankTransfer\//, msg('Bank transfer')],
+  [/^payments\/onDelivery\//, msg('Payment on delivery')],
+  [/^payments\/invoices\//, msg('Note on invoices')],
+  [/^taxes\//, msg('Tax')],
+] as const
+
 /** Where a text is. Lists put texts with the same `owner`, such as a product's title, under that heading. */
 export type PlaceName = { readonly owner: string; readonly label: string }
 
@@ -36,6 +47,11 @@ function nameField(path: string): string {
   if (path.startsWith('variants/')) return t('Variant')
   const label = fieldLabels.get(path)
   return label === undefined ? path : t(label)
+}
+
+function nameOtherPlace(place: string): string {
+  const label = checkoutLabels.find(([pattern]) => pattern.test(place))?.[1]
+  return label === undefined ? place.replace(/^messages\//, '') : t(label)
 }
 
 /** Returns the name of the option or attribute that has a value. Names and values can contain slashes. */
@@ -69,6 +85,6 @@ export function namePlace({ node }: AppContext, text: Text): PlaceName {
     case 'vendors':
       return { owner: t('Attributes'), label: context === 'option' ? t('Name') : findOptionName(text) }
     default:
-      return { owner: t(kindLabels[findKind(place)]), label: place.replace(/^messages\//, '') }
+      return { owner: t(kindLabels[findKind(place)]), label: nameOtherPlace(place) }
   }
 }

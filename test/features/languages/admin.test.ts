@@ -3,6 +3,8 @@ import { stringify } from 'csv-stringify/sync'
 import { expect, test } from 'vitest'
 import { toEntryId } from '#features/languages/node/entry-ids.ts'
 import { freshLoginMs } from '#http/core/auth/staff-sessions.ts'
+import { toWords } from '#test/features/gift-cards/card-shop.ts'
+import { configure, shippingRate } from '#test/fixtures/checkout.ts'
 import { fetchFrom, type TestNode } from '#test/fixtures/shop.ts'
 import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
 import { hire, skip } from '#test/http/staff.ts'
@@ -199,4 +201,13 @@ test('a large import has one audit entry for each batch, and repeating it writes
   await confirm()
   await confirm()
   expect(audited.filter(Boolean)).toEqual([1, 1])
+})
+
+test('the texts of the checkout are labeled in words', async () => {
+  const { app, client } = await start()
+  const rate = shippingRate('Albany today', 0, { pickup: { instructions: 'Ring twice' } })
+  await configure(app.node, { shippingRates: [rate] })
+  const words = toWords(await client.get(`${path}?state=open&kind=checkout`))
+  expect(words).toMatch(/Shipping method.*Albany today.*Pickup.*Ring twice/)
+  expect(words).not.toContain('shipping/0')
 })

@@ -30,6 +30,7 @@ export type Visit = {
 }
 type VisitedShop = {
   readonly app: TestNode
+  readonly cluster: TestShop['cluster']
   readonly url: string
   visit(options?: BrowserContextOptions): Promise<Visit>
 }
@@ -59,6 +60,9 @@ export function visitedShop(
   return {
     get app() {
       return shop.app
+    },
+    get cluster() {
+      return shop.cluster
     },
     get url() {
       return baseURL

@@ -46,6 +46,7 @@ function ignoreRejection(work: () => unknown): void {
 const layout = {
   audience: 'staff',
   cluster: null,
+  formerClusters: [],
   options: 1,
   attributes: new Map<string, number>(),
 } as const
@@ -78,6 +79,7 @@ async function readProducts(csv: string): Promise<void> {
     deletesVariants: false,
     restores: false,
     cluster: null,
+    formerClusters: [],
     isChosen: false,
   }
   const file = await openTable(() => toChunks(csv), { titles: knownTitles })

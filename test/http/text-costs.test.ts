@@ -46,7 +46,6 @@ function ignoreRejection(work: () => unknown): void {
 const layout = {
   audience: 'staff',
   cluster: null,
-  formerClusters: [],
   options: 1,
   attributes: new Map<string, number>(),
 } as const

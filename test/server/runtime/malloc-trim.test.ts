@@ -4,11 +4,13 @@ import { range } from 'es-toolkit'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { startTrimming } from '#server/runtime/malloc-trim.ts'
 import { systemClock } from '#server/runtime/system.ts'
+import { needs } from '#test/harness/requirements.ts'
 
 const { header } = process.report.getReport() as { header: { glibcVersionRuntime?: string } }
-const canTrim = header.glibcVersionRuntime !== undefined && process.getBuiltinModule('node:ffi') !== undefined
+const glibc = { name: 'glibc', isMet: header.glibcVersionRuntime !== undefined, remedy: null }
+const ffi = { name: 'node:ffi', isMet: process.getBuiltinModule('node:ffi') !== undefined, remedy: null }
 
-test.runIf(canTrim)('memory that was freed between blocks in use goes back to the system', () => {
+test('memory that was freed between blocks in use goes back to the system', needs(glibc, ffi), () => {
   vi.useFakeTimers()
   onTestFinished(() => void vi.useRealTimers())
   startTrimming(systemClock())

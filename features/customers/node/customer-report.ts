@@ -20,7 +20,7 @@ import {
   lacksEmail,
   selectContactKey,
 } from '#node/shop/orders/reads/contact-key.ts'
-import { owner } from '#node/shop/orders/reads/order-pages.ts'
+import { owner } from '#node/shop/orders/reads/order-filters.ts'
 import { OrderSearch, type Slice as OrderSlice } from '#node/shop/orders/search/order-search.ts'
 import { contactEmail, formerLocale, parseOrder } from '#node/shop/orders/stored-order.ts'
 import { toComparableEmail, toStoredEmail } from '#util/email.ts'

@@ -1,6 +1,5 @@
 /** Storefront components that display an order. */
 
-import { isEqual } from 'es-toolkit/predicate'
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import type { Read } from '#http/core/routes/response-schemas.ts'
@@ -29,13 +28,11 @@ import { deliveryText } from '#http/shop/catalog/storefront/delivery.ts'
 import { translateOrder, withSoldTexts } from '#http/shop/orders/language.ts'
 import { nameTenders } from '#http/shop/orders/payment/brands.ts'
 import { listCardRows } from '#http/shop/orders/payment/gift-cards.ts'
-import { listRefundRows } from '#http/shop/orders/payment/refund-parts.ts'
 import { toFact, totalsHtml } from '#http/shop/quotes/totals.ts'
 import { withCustomerTitles } from '#node/shop/orders/customer-texts.ts'
 import { sumCredits } from '#node/shop/orders/ledger/credits.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { hasFailedTooLate, isWithdrawn, awaitsInvoice } from '#node/shop/orders/ledger/due.ts'
-import { getAmount, listEvents, type HistoryEvent } from '#node/shop/orders/ledger/events.ts'
 import {
   isCancelledExchange,
   listExchanges,
@@ -46,7 +43,6 @@ import { listCardTransfers, sumCardPayments, sumCards } from '#node/shop/orders/
 import { hasHold, isInReview } from '#node/shop/orders/ledger/holds.ts'
 import { getCashLedger, isOpenStatus, isSale, isUnpaid } from '#node/shop/orders/ledger/ledger.ts'
 import { isExpired } from '#node/shop/orders/ledger/lifecycle.ts'
-import { countPlaces } from '#node/shop/orders/ledger/places.ts'
 import { getOrderAtRevision } from '#node/shop/orders/ledger/state-machine.ts'
 import { isOnlyChargedBack, sumChargedBack } from '#node/shop/orders/ledger/voids.ts'
 import type { OrderRecord, OrderLine } from '#node/shop/orders/order.ts'
@@ -61,55 +57,13 @@ import {
   isDelayed,
 } from '#node/shop/orders/shipments/fulfillment.ts'
 import { findGiftPromotionTitle, listUnsentGifts, omitGifts } from '#node/shop/orders/shipments/gifts.ts'
-import { hasShipment, listShipments, sumByLine, toLineUnits } from '#node/shop/orders/shipments/shipments.ts'
+import { hasShipment, listShipments } from '#node/shop/orders/shipments/shipments.ts'
 import { listRefusalDetails } from './refusal.ts'
 import { shipmentsHtml } from './shipments.ts'
 
-function nameShipped(order: OrderRecord) {
+/** Returns the name of the message `order.NAME` that says that an order has shipped. */
+export function nameShipped(order: OrderRecord) {
   return hasParcel(order) ? (isPickup(order) ? 'ready' : 'shipped') : 'completed'
-}
-
-/**
- * Returns the name of the message `order.NAME` that labels an event in the order's history, or null if the
- * shopper does not see the event. A new kind of event does not compile until it has a case or a message.
- */
-function nameEvent(order: OrderRecord, event: Exclude<HistoryEvent, { claim: object }>) {
-  switch (event.kind) {
-    // To a shopper, submitting and placing an order are one step.
-    case 'pending':
-      return order.status === 'pending' ? event.kind : null
-    // Hide the money that moves between an order and its exchange order. That money can move back and forth,
-    // and the balance already shows the sum.
-    case 'offset':
-    case 'tracking-changed':
-    case 'overshipment-restocked':
-      return null
-    // Hide a credit with a total of 0. Such a credit only records which items an earlier credit was for.
-    case 'credited':
-      return event.credit.total === 0 ? null : event.kind
-    // Hide the completion of an order that has a parcel. It is recorded when staff take the remaining items
-    // off a partially shipped order.
-    case 'completed':
-      return hasParcel(order) ? null : event.kind
-    case 'overshipped':
-      return nameShipped(order)
-    case 'contact-changed':
-      return 'changed'
-    case 'charged-back':
-      return 'chargeback'
-    case 'chargeback-voided':
-      return 'chargeback-reversed'
-    case 'refund-reversed':
-      return 'refund-failed'
-    case 'refund-voided':
-      return 'refund-withdrawn'
-    case 'credit-voided':
-    case 'write-off-voided':
-    case 'return-awaited':
-      return 'voided'
-    default:
-      return event.kind
-  }
 }
 
 /** Renders an order's status as a badge. */
@@ -294,30 +248,6 @@ function balanceHtml(i18n: I18n, order: OrderRecord): Html[] {
   return [factList('totals', rows.map(toFact)), ...totals.map(({ label, value }) => totalLine(label, value))]
 }
 
-/** The steps of a return have the labels that head the return itself. */
-const requestLabels = {
-  'return-requested': 'withdraw.return.requested',
-  'return-reopened': 'withdraw.return.requested',
-  'return-cancelled': 'withdraw.return.cancelled',
-  'return-declined': 'withdraw.return.declined',
-  'return-closed': 'withdraw.return.closed',
-} as const
-
-/**
- * Returns the label of an event in the order's history, or null if the event is hidden. A payment, refund or
- * credit includes its amount, so that a partial one is not mistaken for the full total.
- */
-function describeEvent(i18n: I18n, order: OrderRecord, event: HistoryEvent): string | null {
-  if ('claim' in event) return i18n.t(requestLabels[event.kind])
-  const name = nameEvent(order, event)
-  if (name === null) return null
-  const label = i18n.t(`order.${name}`)
-  const amount = event.kind === 'exchanged' ? event.credit.total : getAmount(event)
-  return amount === undefined || event.kind === 'edited'
-    ? label
-    : i18n.labeled(label, i18n.money(amount, order.currency))
-}
-
 /** Returns lines as text, such as `2 × Mug, 1 × Shirt`. */
 export function formatUnits(lines: readonly OrderLine[]): string {
   return lines.map(({ quantity, title }) => `${quantity} × ${title}`).join(', ')
@@ -330,43 +260,6 @@ export function formatCredited(order: OrderRecord, index: number): string {
   const { credit } = listExchanges(order).find((exchange) => exchange.entry === index)!
   const returned = omitGifts(credit.lines, listUnsentGifts(order, index))
   return formatUnits(pickLines(getOrderAtRevision(order, index + 1), returned))
-}
-
-/** Returns the items that an order had before the history entry at `index`, and their total. */
-export function describeBefore(i18n: I18n, order: OrderRecord, index: number) {
-  const { lines, total } = getCurrent(getOrderAtRevision(order, index))
-  return { items: formatUnits(lines), total: i18n.money(total, order.currency) }
-}
-
-/**
- * Describes the items that an event has removed from the order, since the order's list of items no
- * longer shows them.
- */
-function listGone(i18n: I18n, order: OrderRecord, event: HistoryEvent): string[] {
-  const { kind, index } = event
-  if (kind === 'edited' || kind === 'repriced')
-    return [i18n.t('order.before', describeBefore(i18n, order, index))]
-  if ('claim' in event) return [formatUnits(pickLines(getOrderAtRevision(order, index), event.claim.lines))]
-  if (!('credit' in event) && kind !== 'refunded') return []
-  // For an exchange, list the items without calling them "returned", because the customer may not have sent
-  // them back yet.
-  if (kind === 'exchanged') return [formatCredited(order, index)]
-  const before = getOrderAtRevision(order, index)
-  const after = getOrderAtRevision(order, index + 1)
-  const hasLeft = !isEqual(countPlaces(before).withCustomer, countPlaces(after).withCustomer)
-  const isReturned = isPickup(order) ? hasLeft : !isOpenStatus(before.status) || 'isReturn' in event
-  const key = isReturned ? 'order.returned' : 'order.removed'
-  const gifts = listUnsentGifts(order, index)
-  const describe = (units: typeof gifts, text: typeof key | 'order.toReturn'): string[] =>
-    pickLines(before, units).map(
-      ({ title, quantity }) => `${title} · ${i18n.t(text, { quantity: String(quantity) })}`,
-    )
-  // The customer still had the awaited units. A later event says whether they have arrived.
-  const { awaited = [] } = event
-  const toCome = sumByLine(before, awaited)
-  const named = sumByLine(before, omitGifts(event.credit?.lines ?? [], gifts))
-  const gone = toLineUnits(named.map((units, line) => units - toCome[line]!))
-  return [...describe(awaited, 'order.toReturn'), ...describe(gone, key), ...describe(gifts, 'order.removed')]
 }
 
 /** Renders items or documents, each with a second line and its amount. */
@@ -398,32 +291,6 @@ function orderLines(shop: AppContext, order: OrderRecord): Html | '' {
   }))
   const items = rows.length === 0 ? mutedText(i18n.t('order.noItems')) : lineList(rows)
   return html`${items} ${orderTotalsHtml(i18n, order)} ${balanceHtml(i18n, order)}`
-}
-
-/** Renders an order's timeline: what has happened, oldest first, and then the `upcoming` steps. */
-export function orderTimeline(i18n: I18n, stored: OrderRecord, upcoming: readonly string[]): Html {
-  const order = withCustomerTitles(stored, i18n.translate)
-  const past = listEvents(order).map((event) => {
-    const label = describeEvent(i18n, order, event)
-    if (label === null) return ''
-    const parts = event.kind === 'refunded' ? listRefundRows(i18n, order, event) : []
-    const details = [
-      ...listGone(i18n, order, event),
-      ...parts.map((part) => i18n.labeled(part.label, part.value)),
-    ]
-    return html`<li>
-      ${label}
-      <small><time datetime="${event.at}">${i18n.time(event.at)}</time></small>
-      ${details.map((text) => smallText(text))}
-    </li>`
-  })
-  const later = upcoming.map(
-    (label) => html`<li class="muted">${label} ${smallText(i18n.t('order.upcoming'))}</li>`,
-  )
-  return html`<h2>${i18n.t('order.history')}</h2>
-    <ol class="timeline plain-list">
-      ${past} ${later}
-    </ol>`
 }
 
 /** Returns the lines that say where an order's parcels go: the shipping address, or the pickup point. */

@@ -53,14 +53,8 @@ import { hasShipment } from '#node/shop/orders/shipments/shipments.ts'
 import { notFound } from '#util/errors.ts'
 import { isGuest, parseOrderId } from '#util/ids.ts'
 import { openLinkedOrder, openOwnOrder, orderPath, withoutReferrer, type OrderAccess } from './access.ts'
-import {
-  orderContact,
-  orderTimeline,
-  staleNotice,
-  statusNotice,
-  headline,
-  orderContents,
-} from './components.ts'
+import { orderContact, staleNotice, statusNotice, headline, orderContents } from './components.ts'
+import { orderTimeline } from './history.ts'
 import { doubtText, ordersView } from './list.ts'
 import { lookupForm, lookupPages } from './lookup.ts'
 import { describeGoodsWait, findTrackingUrl, listUpcoming } from './progress.ts'

@@ -11,7 +11,8 @@ import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { CommittedPage, OrderBrief } from '#node/shop/orders/requests.ts'
 import { briefOrder, parseBriefOrder, parseOrder } from '#node/shop/orders/stored-order.ts'
 import type { LogIndex } from '#util/ids.ts'
-import { listedOrders, readPage, type PageQuery, type Sized } from './order-pages.ts'
+import { listedOrders, readPage, type Sized } from './order-pages.ts'
+import type { PageQuery } from './order-scans.ts'
 
 /** Returns the brief of an order. */
 export function toBrief(order: OrderRecord): OrderBrief {

@@ -5,8 +5,8 @@ import { isSale } from '#node/shop/orders/ledger/ledger.ts'
 import { listOverdue, listShippable } from '#node/shop/orders/on-invoice/debt-lists.ts'
 import type { OrderStatus } from '#node/shop/orders/parts.ts'
 import { createdAt, parseOrder, periodSql, typeOf } from '#node/shop/orders/stored-order.ts'
+import { countOrders } from './order-filters.ts'
 import { hourLength, toHourSums } from './order-hours.ts'
-import { countOrders } from './order-pages.ts'
 import type { SalesSummary, SummaryQuery } from './summary-schemas.ts'
 
 /** Most hours in a summary: about two months. */

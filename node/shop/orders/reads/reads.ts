@@ -25,7 +25,8 @@ import { createSearchPageSchema, orderIdSchema, userIdSchema } from '#util/id-sc
 import type { MemberId, OrderId, UserId } from '#util/ids.ts'
 import { noPrimary } from '#util/timing.ts'
 import { briefsReport, toBrief } from './briefs.ts'
-import { pageReport, type PageQuery } from './order-pages.ts'
+import { pageReport } from './order-pages.ts'
+import type { PageQuery } from './order-scans.ts'
 import { summaryReport } from './order-summary.ts'
 import {
   salesSummarySchema,

@@ -5,7 +5,12 @@ import type { Columns, DecimalMark } from '#http/core/csv/report.ts'
 import { formatCsvPages } from '#http/core/routes/responses.ts'
 import { toDay } from '#http/core/ui/i18n/days.ts'
 import { toMoneyCell } from '#http/shop/invoices/export.ts'
-import type { Movement, MovementKind, MovementPage } from '#node/shop/orders/balances/movements.ts'
+import type {
+  Movement,
+  MovementKind,
+  MovementPage,
+  MovementSumPage,
+} from '#node/shop/orders/balances/movements.ts'
 import { ascending } from '#util/comparators.ts'
 import { getCurrency } from './summary.ts'
 
@@ -65,13 +70,12 @@ export async function formatPayments(
  * Sums a period's movements by currency, method and provider.
  * @throws `no-primary`, `overloaded`, and `conflict` until an upgrade is finalized
  */
-export async function sumPayments(shop: AppContext, period: Period): Promise<PaymentSums[]> {
-  const read = createPageReader(shop, period)
+export async function sumPayments(shop: AppContext, { from, to }: Period): Promise<PaymentSums[]> {
   const own = getCurrency(shop).code
   const none = { payments: 0, refunds: 0, chargebacks: 0, net: 0 }
   const rows = new Map<string, PaymentSums>()
   for (let after: number | null = 0; after !== null;) {
-    const { items, next }: MovementPage = await read(after)
+    const { items, next }: MovementSumPage = await shop.node.balances.sumMovements({ from, to, after })
     for (const { kind, amount, currency = own, method, provider } of items) {
       const row = rows.getOrInsert([currency, method, provider].join(' '), {
         currency,

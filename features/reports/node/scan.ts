@@ -1,12 +1,12 @@
 /** Adds up the orders of a period. */
 
-import { readCached } from '#node/core/state/reports/cache.ts'
 import type { Reader, Steps } from '#node/core/state/reports/report.ts'
 import { mayHaveFact } from '#node/shop/orders/facts/fact-sql.ts'
 import { hasFact } from '#node/shop/orders/facts/facts.ts'
 import { listExchanges, listWithExchanges, type ReadOrder } from '#node/shop/orders/ledger/exchanges.ts'
 import { isSale } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
+import { readOrderBlock } from '#node/shop/orders/reads/order-blocks.ts'
 import {
   createdAt,
   parseOrder,
@@ -41,10 +41,6 @@ const ordersSql = `SELECT iif(${mayHaveFact('orders', 'adjusted', 'card-purchase
   FROM orders NOT INDEXED WHERE log_index IN (SELECT value FROM json_each(?))
     AND (status IN ('placed', 'paid', 'shipped', 'refunded')
       OR status = 'cancelled' AND ${mayHaveFact('orders', 'adjusted')})`
-
-/** Every change that affects an order's sales raises its `changed_index`, and so this sum. */
-const stampSql = `SELECT CAST(sum(changed_index) AS TEXT) AS stamp
-  FROM orders NOT INDEXED WHERE log_index IN (SELECT value FROM json_each(?))`
 
 /** What an order adds to a report. Neither an exchange nor an order that has ended counts as an order. */
 type Entry = {
@@ -88,9 +84,7 @@ function parseEntry(reader: Reader, json: string, hasDiscounts: boolean): Entry 
 
 /** Returns the entries of the orders with these log indexes. */
 function readBlock(reader: Reader, indexes: number[], hasDiscounts: boolean): Entry[] {
-  const list = JSON.stringify(indexes)
-  const { stamp } = reader.one<{ stamp: string }>(stampSql, list)!
-  const block = readCached(reader, `orders ${indexes[0]} ${hasDiscounts}`, `${list} ${stamp}`, () =>
+  const block = readOrderBlock(reader, `sales ${hasDiscounts}`, indexes, (list) =>
     reader
       .all<{ json: string }>(ordersSql, hasDiscounts ? 1 : 0, list)
       .flatMap(({ json }) => parseEntry(reader, json, hasDiscounts) ?? []),

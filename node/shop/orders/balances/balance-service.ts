@@ -13,11 +13,14 @@ import {
   type Balances,
 } from './balances.ts'
 import { movementReport } from './movement-report.ts'
+import { movementSumReport } from './movement-sum-report.ts'
 import {
   movementPageQuerySchema,
   movementPageSchema,
+  movementSumPageSchema,
   type MovementPage,
   type MovementPageQuery,
+  type MovementSumPage,
 } from './movements.ts'
 
 const balancesQuery = query('order-balances', { level: 1, request: periodSchema, response: balancesSchema })
@@ -32,12 +35,18 @@ const movementsQuery = query('order-movements', {
   request: movementPageQuerySchema,
   response: movementPageSchema,
 })
+const sumsQuery = query('order-movement-sums', {
+  level: 5,
+  request: movementPageQuerySchema,
+  response: movementSumPageSchema,
+})
 
 /** Reads the open balances, and the money that has moved, from the voters. */
 export function createBalanceService({ log, reports }: OrderContext) {
   log.handleQuery(balancesQuery, (period) => reports.run(balanceReport, period))
   log.handleQuery(pageQuery, (request) => reports.run(balancePageReport, request))
   log.handleQuery(movementsQuery, (request) => reports.run(movementReport, request))
+  log.handleQuery(sumsQuery, (request) => reports.run(movementSumReport, request))
 
   return {
     /**
@@ -62,5 +71,12 @@ export function createBalanceService({ log, reports }: OrderContext) {
      */
     listMovements: (request: MovementPageQuery): Promise<MovementPage> =>
       log.query(movementsQuery, request, { isReport: true }),
+
+    /**
+     * Returns the sums of the payments, refunds and chargebacks of a period.
+     * @throws As `listMovements` does.
+     */
+    sumMovements: (request: MovementPageQuery): Promise<MovementSumPage> =>
+      log.query(sumsQuery, request, { isReport: true }),
   }
 }

@@ -55,3 +55,18 @@ export type MovementPageQuery = z.infer<typeof movementPageQuerySchema>
 export const movementPageSchema = z.object({ items: z.array(movementSchema), next: z.int().nullable() })
 /** A page of movements, the oldest order first. It may be empty and still have a `next`. */
 export type MovementPage = z.infer<typeof movementPageSchema>
+
+const movementSumSchema = movementSchema.pick({
+  kind: true,
+  amount: true,
+  currency: true,
+  method: true,
+  provider: true,
+})
+/** The sum of the movements of one kind, currency, method and provider. */
+export type MovementSum = z.infer<typeof movementSumSchema>
+
+/** The schema of a {@link MovementSumPage}. */
+export const movementSumPageSchema = movementPageSchema.extend({ items: z.array(movementSumSchema) })
+/** The sums of the orders that a report has read in time. If it has a `next`, add the sums of that page. */
+export type MovementSumPage = z.infer<typeof movementSumPageSchema>

@@ -49,8 +49,8 @@ export type LogIndex = number
 /** The number of catalog changes applied so far. */
 export type CatalogVersion = number
 
-/** The maximum length of a SKU or a handle. It matches Shopify's limit. */
-const textLengthMax = 255
+/** The maximum length of a SKU, a variant's id or a handle. It matches Shopify's limit. */
+export const textIdLengthMax = 255
 
 /**
  * Returns whether a string is safe to store. NUL truncates strings in some stores, and lone surrogates have
@@ -63,7 +63,7 @@ export function isCleanText(value: string): boolean {
 const printable = /^[^\p{Cc}\p{Cs}]+$/u
 
 function isText(raw: unknown): raw is string {
-  return typeof raw === 'string' && raw.length > 0 && raw.length <= textLengthMax && printable.test(raw)
+  return typeof raw === 'string' && raw.length > 0 && raw.length <= textIdLengthMax && printable.test(raw)
 }
 
 function invalidIdError(what: string): SoukError {

@@ -63,7 +63,13 @@ const textResponse = responseObject('TranslatedText', {
     .optional()
     .describe('For an outdated text: the wording that was translated, and its translation'),
 })
-const translation = z.string().trim().describe('An empty translation deletes the entry')
+const translation = z
+  .string()
+  .trim()
+  .describe(
+    'Up to five times as long as the original, or 500 characters if that is more, and never above 100,000. ' +
+      'HTML has only the last limit. An empty translation deletes the entry',
+  )
 const changesBody = requestObject('Translations', {
   items: z.array(z.strictObject({ ...original, translation })).max(500),
 })

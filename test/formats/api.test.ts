@@ -16,18 +16,51 @@ import { compatibleRelease } from './releases.ts'
  */
 const listedBreaks: Readonly<Record<string, string>> = {}
 
+/** Returns each combination of one word from each text, joined by dots. */
+function combine(...texts: string[]): string[] {
+  return texts
+    .map((text) => text.split(' '))
+    .reduce((places, names) => places.flatMap((place) => names.map((name) => `${place}.${name}`)))
+}
+
+const inSettings = (...texts: string[]): string[] =>
+  combine(...texts).map((field) => `PUT /api/admin/checkout-settings body.${field}`)
+const inDiscounts = (field: string): string[] =>
+  ['POST /api/admin/discounts', 'PUT /api/admin/discounts/{code}'].map((route) => `${route} body.${field}`)
+
 /** Rules that the last release has enforced too, although its document lacks them. Empty this list likewise. */
 const corrections = [
-  ...['startsAt', 'endsAt'].map((field) => `BulkChange.change.${field}`),
-  ...['sales', 'sales/export'].flatMap((path) =>
-    ['from', 'to'].map((name) => `GET /api/admin/reports/${path}.query.${name}`),
-  ),
-  ...['ProductBody', 'ProductPatch'].flatMap((name) =>
-    ['saleEndsAt', 'scheduledSale.startsAt', 'scheduledSale.endsAt'].map(
-      (field) => `${name}.variants[].${field}`,
+  ...[
+    ...combine('BulkChange.change', 'startsAt endsAt'),
+    ...combine('sales sales/export', 'query', 'from to').map((place) => `GET /api/admin/reports/${place}`),
+    ...combine(
+      'ProductBody ProductPatch',
+      'variants[]',
+      'saleEndsAt scheduledSale.startsAt scheduledSale.endsAt',
     ),
-  ),
-].map((place) => `${place} has another format`)
+  ].map((place) => `${place} has another format`),
+  ...[
+    ...combine(
+      'AddItem NewExchange.lines[] NewStaffOrder.lines[] OrderEdit.lines[] StockChanges.changes[]',
+      'sku variant',
+    ),
+    ...combine('BulkChange', 'change.name change.values[] handles[]'),
+    ...combine('ProductBody ProductPatch', 'handle variants[].id variants[].sku'),
+    ...combine('ProductBody ProductPatch VendorInput', 'attributes[]', 'name values[]'),
+    ...combine('handle sku').map((name) => `GET /api/admin/stock.query.${name}`),
+    ...inDiscounts('title'),
+    ...inSettings('postalCode region'),
+    ...inSettings('seller', 'address city name phone postalCode region taxId'),
+    ...inSettings('shippingRates[]', 'name pickup.instructions only[].region except[].region'),
+    ...inSettings('taxRates[]', 'city exemption.note parts[].name region taxClass'),
+  ].map((place) => `${place} has a lower maxLength`),
+  ...[
+    ...inDiscounts('quantityMin'),
+    ...inSettings('invoiceRetentionYears payOnlineWithinMinutes payWithinHours seller.paymentTermDays'),
+    ...inSettings('unpaidCodeUsesMax unpaidScarceVariantsMax unpaidUnitsMax'),
+    ...inSettings('shippingRates[]', 'deliveryDays.min deliveryDays.max weightGramsOver weightGramsMax'),
+  ].flatMap((place) => [`${place} has a higher minimum`, `${place} has a lower maximum`]),
+]
 
 test('the API’s document has no break since the last release, except those that are listed', async () => {
   const recorded = readFileSync(

@@ -27,6 +27,21 @@ export const changeHeaders = z
   })
   .extend(keyHeader.shape)
 
+/**
+ * Gives a request's field the limits of the `stored` field in the API's document. It adds no check, because the
+ * stored field's schema checks the value once that is normalized.
+ */
+export function withLimitsOf<Field extends z.ZodType>(
+  field: Field,
+  stored: z.ZodString | z.ZodNumber,
+): Field {
+  return field.openapi(
+    stored.type === 'string'
+      ? { maxLength: stored.maxLength! }
+      : { minimum: stored.minValue!, maximum: stored.maxValue! },
+  )
+}
+
 /** A boolean query parameter. A name without a value counts as true. */
 export const flagSchema = z
   .enum(['true', 'false', '1', '0', ''])

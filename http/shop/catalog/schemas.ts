@@ -4,7 +4,13 @@ import { queryTextLengthMax } from '#http/core/limits.ts'
 import { pathId } from '#http/core/routes/input.ts'
 import { priceBody } from '#http/core/routes/money.ts'
 import { pageQuery, flagSchema, readOnlyField, requestObject } from '#http/core/routes/request-schemas.ts'
-import { attributeSchema, attributesMax, valuesMax } from '#node/shop/catalog/attributes.ts'
+import {
+  attributeNameLengthMax,
+  attributeSchema,
+  valueLengthMax,
+  attributesMax,
+  valuesMax,
+} from '#node/shop/catalog/attributes.ts'
 import { productFieldsSchema, productStatusSchema, type Product } from '#node/shop/catalog/product.ts'
 import {
   taxClassSchema,
@@ -15,7 +21,15 @@ import {
 } from '#node/shop/catalog/variant.ts'
 import { optionValuesMax, type OptionValue } from '#node/shop/search/product-query.ts'
 import { idSchema } from '#util/id-schemas.ts'
-import { parseHandle, parseSku, type Handle, type Sku, parseVariantId, type VariantId } from '#util/ids.ts'
+import {
+  parseHandle,
+  parseSku,
+  type Handle,
+  type Sku,
+  parseVariantId,
+  type VariantId,
+  textIdLengthMax,
+} from '#util/ids.ts'
 import { focalPointSchema } from '#util/image.ts'
 import { metadataPatchSchema } from '#util/metadata.ts'
 import { priceAmountMax } from '#util/money.ts'
@@ -29,16 +43,17 @@ export type ApiVariant = Omit<Variant, 'reducedAt'> &
 
 /** The length limit of category, vendor, tag and option names. */
 const nameLengthMax = 255
+const textId = { type: 'string', maxLength: textIdLengthMax } as const
 /** A SKU in a request. The SKU schema in node/ is not reused, because it lacks the `.openapi` method. */
-export const skuField = idSchema<Sku>(parseSku).openapi({ type: 'string', description: 'Stock keeping unit' })
+export const skuField = idSchema<Sku>(parseSku).openapi({ ...textId, description: 'Stock keeping unit' })
 /** A variant's id in a request. */
 export const variantField = idSchema<VariantId>(parseVariantId).openapi({
-  type: 'string',
+  ...textId,
   description: 'The `id` of a variant',
 })
 /** The handle of a product in a request body. */
 export const handleField = idSchema<Handle>(parseHandle).openapi({
-  type: 'string',
+  ...textId,
   description: 'The product’s name in URLs',
 })
 
@@ -123,7 +138,7 @@ export const adminProductsQuery = productsQuery.extend({
 export const historyQuery = pageQuery.extend({
   handle: idSchema(parseHandle)
     .optional()
-    .openapi({ type: 'string', maxLength: 255, description: 'Only changes of this product' }),
+    .openapi({ ...textId, description: 'Only changes of this product' }),
 })
 /**
  * A name with surrounding whitespace removed. The CSV import trims names too, so an untrimmed name would
@@ -202,8 +217,8 @@ const optionsField = z.array(z.strictObject({ name, values: z.array(name).max(va
 
 /** An attribute in a request. */
 export const attributeField = z.strictObject({
-  ...attributeSchema.shape,
-  values: attributeSchema.shape.values.max(valuesMax),
+  name: attributeSchema.shape.name.meta({ maxLength: attributeNameLengthMax }),
+  values: z.array(attributeSchema.shape.values.element.meta({ maxLength: valueLengthMax })).max(valuesMax),
 })
 /** The attributes of a product or a vendor in a request. */
 export const attributesField = z

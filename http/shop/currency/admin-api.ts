@@ -25,7 +25,10 @@ const currencyBody = requestObject(
   'CurrencyChange',
   z
     .object({
-      rate: rate.describe('For prices: what one unit of the shop’s own currency is worth in this one'),
+      rate: rate.describe(
+        'For prices: what one unit of the shop’s own currency is worth in this one. ' +
+          'Above 0 and below 10,000,000, with at most eight decimals',
+      ),
       bookRate: rate.describe('The same, for invoices and reports'),
       ...fields,
       confirm: z.boolean().describe('Accept a rate that differs from the last one by more than a fifth'),

@@ -13,7 +13,7 @@ import {
   encode,
 } from '#http/core/routes/money.ts'
 import { writeProblems, lookupProblems } from '#http/core/routes/problems.ts'
-import { pageQuery } from '#http/core/routes/request-schemas.ts'
+import { pageQuery, withLimitsOf } from '#http/core/routes/request-schemas.ts'
 import { createListSchema, timeField, responseObject } from '#http/core/routes/response-schemas.ts'
 import { type HeaderList, mapPage } from '#http/core/routes/responses.ts'
 import {
@@ -25,8 +25,10 @@ import {
 } from '#http/core/routes/versions.ts'
 import {
   promotionProductsMax,
+  promotionUnitsMax,
   discountCodeLengthMax,
   discountCollectionsMax,
+  discountFieldsSchema,
   discountStatuses,
   freeShippingMethodsMax,
   getDiscountStatus,
@@ -46,12 +48,18 @@ const codeField = z
   .string()
   .max(4 * discountCodeLengthMax)
   .transform(normalizeCode)
-  .openapi({ type: 'string', description: 'Case and spaces do not matter', example: 'WELCOME10' })
+  .openapi({
+    type: 'string',
+    description: `Up to ${discountCodeLengthMax} characters. Case and spaces do not matter`,
+    example: 'WELCOME10',
+  })
 const instantField = z.iso
   .datetime({ offset: true, error: 'must be an RFC 3339 time, such as 2027-01-31T00:00:00+01:00' })
   .transform((time) => new Date(time).toISOString())
   .nullable()
   .default(null)
+
+const stored = discountFieldsSchema.shape
 
 const discountBody = z.strictObject({
   code: codeField.optional(),
@@ -71,14 +79,19 @@ const discountBody = z.strictObject({
       .describe('Without a limit, it pays only for the cheapest delivery within the shop’s country'),
     z
       .strictObject({ type: z.literal('multi-buy'), buy: z.int(), pay: z.int() })
-      .describe('Only for a promotion. Each full group of `buy` units costs its `pay` most expensive units'),
+      .describe(
+        'Only for a promotion. Each full group of `buy` units costs its `pay` most expensive units. ' +
+          `Both are from 1 to ${promotionUnitsMax.toLocaleString('en')}`,
+      ),
     z
       .strictObject({ type: z.literal('gift'), variant: variantIdSchema })
       .describe('Only for a promotion. One free unit of the variant, while its stock lasts'),
   ]),
-  title: z.string().trim().nullable().default(null).describe('Only for a promotion. What shoppers read'),
-  quantityMin: z
-    .int()
+  title: withLimitsOf(z.string().trim(), stored.title.unwrap())
+    .nullable()
+    .default(null)
+    .describe('Only for a promotion. What shoppers read'),
+  quantityMin: withLimitsOf(z.int(), stored.quantityMin.unwrap())
     .nullable()
     .default(null)
     .describe('Only for a promotion. The fewest units that it covers'),

@@ -13,15 +13,24 @@ import {
   moneyBody,
   encode,
 } from '#http/core/routes/money.ts'
-import { dryRunQuery, emailField, requestObject } from '#http/core/routes/request-schemas.ts'
+import { dryRunQuery, emailField, requestObject, withLimitsOf } from '#http/core/routes/request-schemas.ts'
 import { responseObject } from '#http/core/routes/response-schemas.ts'
 import { singletonEndpoints } from '#http/core/routes/setting-endpoints.ts'
 import { sellerResponse, sellerVatIdField } from '#http/shop/addresses/seller.ts'
 import { prepareSettings } from '#http/shop/addresses/tax-places.ts'
-import { initialCheckoutSettings as initial } from '#node/shop/quotes/checkout-settings.ts'
+import {
+  checkoutSettingsSchema,
+  initialCheckoutSettings as initial,
+} from '#node/shop/quotes/checkout-settings.ts'
 import { exemptionSchema } from '#node/shop/quotes/exemption.ts'
-import { paymentTermDaysDefault } from '#node/shop/quotes/seller.ts'
-import { placesMax, shippingRatesMax, type ShippingRate } from '#node/shop/quotes/shipping.ts'
+import { regionSchema } from '#node/shop/quotes/places.ts'
+import { paymentTermDaysDefault, sellerSchema } from '#node/shop/quotes/seller.ts'
+import {
+  placesMax,
+  shippingRateSchema,
+  shippingRatesMax,
+  type ShippingRate,
+} from '#node/shop/quotes/shipping.ts'
 import { findMethodStore } from '#node/shop/quotes/stock-filter.ts'
 import { taxPartsMax, taxRateSchema, taxRatesMax } from '#node/shop/quotes/tax-rate.ts'
 import { storeIdSchema } from '#node/shop/stock/stores.ts'
@@ -35,22 +44,35 @@ import { planTable, savePlan } from './tax-table/save.ts'
 // The request schemas below define only types and defaults. `prepareSettings` normalizes and validates the
 // values.
 const trimmed = z.string().trim().max(2_000)
-const optionalText = trimmed.nullable().default(null)
-const optionalInteger = z.int().nullable().default(null)
+const toText = (stored: z.ZodString) => withLimitsOf(trimmed, stored)
+const toInteger = (stored: z.ZodNumber) => withLimitsOf(z.int(), stored)
+const orNull = <Field extends z.ZodType>(field: Field) => field.nullable().default(null)
+
+const [settings, seller, shipping, tax] = [
+  checkoutSettingsSchema.shape,
+  sellerSchema.shape,
+  shippingRateSchema.shape,
+  taxRateSchema.shape,
+] as const
+const region = orNull(toText(regionSchema))
+const weightGrams = orNull(toInteger(shipping.weightGramsMax.unwrap()))
+const days = toInteger(shipping.deliveryDays.unwrap().shape.max)
 
 const placesBody = z
   .array(
     z.strictObject({
-      country: trimmed,
-      region: optionalText,
-      postalCodes: optionalText.describe('A postal code, its start, or a range such as `25980...25999`'),
+      country: trimmed.describe('ISO 3166-1 alpha-2 code'),
+      region,
+      postalCodes: orNull(trimmed).describe('A postal code, its start, or a range such as `25980...25999`'),
     }),
   )
   .max(placesMax)
   .optional()
 
 const shippingRateBody = z.strictObject({
-  name: trimmed.describe('The shipping method. Rates with the same name are its tiers, and must not overlap'),
+  name: toText(shipping.name).describe(
+    'The shipping method. Rates with the same name are its tiers, and must not overlap',
+  ),
   countries: z
     .array(trimmed)
     .max(300)
@@ -62,7 +84,7 @@ const shippingRateBody = z.strictObject({
   except: placesBody.describe('The places that the rate does not cover'),
   pickup: z
     .strictObject({
-      instructions: trimmed,
+      instructions: toText(shipping.pickup.unwrap().shape.instructions),
       store: storeIdSchema
         .nullable()
         .optional()
@@ -74,29 +96,42 @@ const shippingRateBody = z.strictObject({
     .describe('The customer collects the order, which is taxed at the shop’s location'),
   price: moneyBody,
   freeFrom: optionalMoneyBody.describe('The subtotal, after the discount, from which the rate is free'),
-  weightGramsOver: optionalInteger.describe('The rate covers only heavier orders'),
-  weightGramsMax: optionalInteger.describe('The rate covers orders up to and including this weight'),
+  weightGramsOver: weightGrams.describe('The rate covers only heavier orders'),
+  weightGramsMax: weightGrams.describe('The rate covers orders up to and including this weight'),
   subtotalMin: optionalMoneyBody.describe('The rate covers subtotals from this amount, after the discount'),
   subtotalBelow: optionalMoneyBody.describe('The rate covers only smaller subtotals'),
-  deliveryDays: z.strictObject({ min: z.int(), max: z.int() }).nullable().default(null),
+  deliveryDays: orNull(z.strictObject({ min: days, max: days })),
 })
 
 const taxRateBody = z.strictObject({
   country: trimmed.describe(
     'ISO 3166-1 alpha-2 code. `*` stands for every place without a rate, except within the shop’s EU',
   ),
-  region: optionalText.describe('A state or province of the country, such as `NY`'),
-  postalPrefix: optionalText.describe('The start of a postal code'),
-  city: trimmed.optional().describe('Beside `postalPrefix`, it only chooses among the rates of that code'),
-  taxClass: optionalText.describe('The `taxClass` of variants. Null is the standard class'),
+  region: region.describe('A state or province of the country, such as `NY`'),
+  postalPrefix: orNull(trimmed).describe('The start of a postal code: up to ten letters and digits'),
+  city: toText(tax.city.unwrap())
+    .optional()
+    .describe('Beside `postalPrefix`, it only chooses among the rates of that code'),
+  taxClass: orNull(toText(tax.taxClass.unwrap())).describe(
+    'The `taxClass` of variants. Null is the standard class',
+  ),
   rate: percentBody,
   parts: z
-    .array(z.strictObject({ name: trimmed, rate: percentBody, skipsShipping: z.boolean().optional() }))
+    .array(
+      z.strictObject({
+        name: toText(tax.parts.unwrap().element.shape.name),
+        rate: percentBody,
+        skipsShipping: z.boolean().optional(),
+      }),
+    )
     .max(taxPartsMax)
     .optional()
     .describe('The named taxes, such as GST and PST, whose rates add up to `rate`'),
   exemption: z
-    .strictObject({ reason: z.enum(exemptionSchema.shape.reason.options), note: trimmed.default('') })
+    .strictObject({
+      reason: z.enum(exemptionSchema.shape.reason.options),
+      note: toText(exemptionSchema.shape.note).default(''),
+    })
     .optional()
     .describe('For a standard rate of 0: why there is no tax. Invoices print `note`, or else the reason'),
   deductsHomeTax: z
@@ -118,18 +153,21 @@ const taxRateBody = z.strictObject({
 })
 
 const sellerBody = z.strictObject({
-  name: trimmed,
-  address: trimmed.default('').describe('The street and number. Without `city`, the whole address'),
-  postalCode: trimmed.min(1).optional(),
-  city: trimmed.min(1).optional(),
-  region: trimmed.min(1).optional(),
+  name: toText(seller.name),
+  address: toText(seller.address)
+    .default('')
+    .describe('The street and number. Without `city`, the whole address'),
+  postalCode: toText(seller.postalCode.unwrap()).min(1).optional(),
+  city: toText(seller.city.unwrap()).min(1).optional(),
+  region: toText(seller.region.unwrap()).min(1).optional(),
   vatId: sellerVatIdField.optional().describe('With its country’s prefix, such as `DE123456789`'),
-  taxId: trimmed.default('').describe('The national tax number. Without `vatId`, it may be a VAT ID'),
+  taxId: toText(seller.taxId)
+    .default('')
+    .describe('The national tax number. Without `vatId`, it may be a VAT ID'),
   email: emailField.optional(),
-  phone: trimmed.min(1).optional(),
+  phone: toText(seller.phone.unwrap()).min(1).optional(),
   note: trimmed.default('').describe('For the foot of each invoice, such as a register entry'),
-  paymentTermDays: z
-    .int()
+  paymentTermDays: toInteger(seller.paymentTermDays.unwrap())
     .optional()
     .describe(
       'The days until an unpaid invoice is due, if its order has no payment deadline. ' +
@@ -138,39 +176,35 @@ const sellerBody = z.strictObject({
 })
 
 const settingsBody = z.strictObject({
-  country: optionalText.describe('Where the shop is. Rates need it, and estimates are for it'),
-  region: optionalText,
-  postalCode: optionalText,
+  country: orNull(trimmed).describe(
+    'Where the shop is, as an ISO 3166-1 alpha-2 code. Rates need it, and estimates are for it',
+  ),
+  region,
+  postalCode: orNull(toText(settings.postalCode.unwrap())),
   timeZone: trimmed.default(initial.timeZone).describe('An IANA time zone'),
   pricesIncludeTax: z.boolean().default(initial.pricesIncludeTax),
   seller: sellerBody.nullable().default(null).describe('Without a seller, no invoices are issued'),
-  payWithinHours: z
-    .int()
+  payWithinHours: toInteger(settings.payWithinHours.unwrap())
     .nullable()
     .default(initial.payWithinHours)
     .describe(
       'An order by bank transfer, or without a method, is canceled after this time without any payment. ' +
         'Null keeps it open',
     ),
-  payOnlineWithinMinutes: z
-    .int()
+  payOnlineWithinMinutes: toInteger(settings.payOnlineWithinMinutes.unwrap())
     .nullable()
     .default(initial.payOnlineWithinMinutes)
     .describe('The same for an order that is paid online'),
-  unpaidUnitsMax: z
-    .int()
+  unpaidUnitsMax: toInteger(settings.unpaidUnitsMax)
     .default(initial.unpaidUnitsMax)
     .describe('The most tracked units in the orders from one IP address that are neither paid nor shipped'),
-  unpaidScarceVariantsMax: z
-    .int()
+  unpaidScarceVariantsMax: toInteger(settings.unpaidScarceVariantsMax)
     .default(initial.unpaidScarceVariantsMax)
     .describe('The most variants of which those orders have more units than are left in stock'),
-  unpaidCodeUsesMax: z
-    .int()
+  unpaidCodeUsesMax: toInteger(settings.unpaidCodeUsesMax)
     .default(initial.unpaidCodeUsesMax)
     .describe('The most of those orders with the same discount code, if it has `usesMax`'),
-  invoiceRetentionYears: z
-    .int()
+  invoiceRetentionYears: toInteger(settings.invoiceRetentionYears)
     .default(initial.invoiceRetentionYears)
     .describe('How long an invoice keeps the name and address of an erased customer'),
   shippingRates: z

@@ -14,7 +14,9 @@ import { deliverInvitation } from './links.ts'
 const path = '/api/admin/staff'
 const owners = administrator('system')
 
-const name = z.string().describe('Shown in change histories. No two people have the same')
+const name = z
+  .string()
+  .describe('Up to 60 characters, shown in change histories. No two people have the same')
 const role = z.enum(jobRoles)
 const sendEmail = z
   .boolean()

@@ -14,7 +14,7 @@ export const attributeNameLengthMax = 255
 /** The most values of an attribute. */
 export const valuesMax = 20
 /** The length limit of an attribute's value, in characters. */
-const valueLengthMax = 2_000
+export const valueLengthMax = 2_000
 
 /** The shape of an attribute. `checkAttributes` has the limits, so that its errors can name the attribute. */
 export const attributeSchema = z.object({ name: text().trim(), values: z.array(text().trim()) })

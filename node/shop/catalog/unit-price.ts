@@ -58,7 +58,8 @@ function toSize(value: number, unit: Unit): bigint {
 export const measurementShape = {
   quantityValue: z
     .number()
-    .refine(isQuantity, 'must be from 0.001 to 1,000,000, with at most three decimals'),
+    .refine(isQuantity, 'must be from 0.001 to 1,000,000, with at most three decimals')
+    .describe('From 0.001 to 1,000,000, with at most three decimals'),
   quantityUnit: z.enum(unitNames),
   referenceValue: z.int('must be a whole number').min(1, 'must be at least 1').max(valueMax),
   referenceUnit: z.enum(unitNames),

@@ -57,6 +57,16 @@ test('an operation’s page has the values, limits and defaults of its fields, a
   expect(status).toBe(201)
 })
 
+test('an operation’s page has the limits of the stored value, and the API refuses a value beyond them', async () => {
+  const { text } = await get('/docs?operation=putApiAdminCheckoutSettings')
+  expect(text).toContain('From 1 to 8,760')
+  expect(text).toContain('At most 200 characters')
+  const json = { payWithinHours: 8_761, seller: { name: 'x'.repeat(201), address: 'Main Street 1' } }
+  const path = '/api/admin/checkout-settings'
+  const refused = await fetchFrom(getShop().app, path, { method: 'PUT', headers: asAdmin, json })
+  expect(refused.json['errors']).toMatchObject([{ path: 'seller.name' }, { path: 'payWithinHours' }])
+})
+
 test('the example of every request and every response is valid by its schema', async () => {
   const document = await readDocument()
   const ajv = new Ajv2020({

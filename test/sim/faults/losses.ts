@@ -79,10 +79,20 @@ export function findSoleReplicas(cluster: Cluster, host: Host, users: readonly U
     const [union, ...rest] = copies
     if (union === undefined) return true
     for (const copy of rest) union.merge(copy.encode())
-    const before = union.contentHash()
+    // A merge brings back the history that a compaction has dropped, although that history changes nothing.
+    const describe = union.compactionCount > own.compactionCount ? describeOutcome : describeHistory
+    const before = describe(union)
     union.merge(own.encode())
-    return union.contentHash() !== before
+    return describe(union) !== before
   })
+}
+
+const describeHistory = (cart: CartDocument): string => cart.contentHash()
+
+/** Returns what a compaction keeps of a cart: its entries, its undecided orders, and the account that has it. */
+function describeOutcome(cart: CartDocument): string {
+  const pending = cart.pendingIntents().map(({ id }) => id)
+  return JSON.stringify([cart.checkout().tags.toSorted(), pending.toSorted(), cart.forwardedTo])
 }
 
 /** Returns true if a machine that stays in the cluster, other than `lost`, has the image on its disk. */

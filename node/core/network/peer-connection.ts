@@ -26,6 +26,8 @@ export class PeerConnection {
   readonly links = new Map<Lane, PeerLink>()
   /** Whether the peer has proved the cluster secret. */
   isAuthenticated = false
+  /** Whether this node's keys have changed since the connection was made. */
+  hasOutlivedKeys = false
   /** Set if either side rejected the handshake. */
   rejection: SoukError | null = null
   /** Resolves when the handshake completes. Rejects if the connection closes first. */

@@ -85,7 +85,10 @@ export class PeerTable implements LinkHost<PeerConnection> {
     this.blackHoles = new BlackHoleDetector(options.clock)
     this.throttled = new ThrottledLog(options.logger, throttleIntervalMs, () => options.clock.monotonicMs())
     options.signer.changed.on(() => {
-      for (const { links } of this.#all()) for (const link of links.values()) link.onSecretChanged()
+      for (const connection of this.#all()) {
+        connection.hasOutlivedKeys = true
+        for (const link of connection.links.values()) link.onSecretChanged()
+      }
     })
   }
 
@@ -299,8 +302,9 @@ export class PeerTable implements LinkHost<PeerConnection> {
     connection.open = false
     this.#handlers?.refused?.(link.peer, error)
     const isDialed = connection.address !== null
-    // Transient rejections, such as from a peer that is shutting down, are not recorded.
-    if (isDialed && permanentRejectionCodes.has(error.code))
+    // Transient rejections, such as from a peer that is shutting down, are not recorded. Nor are those after a
+    // rotation of the secret, which may have overtaken a proof in flight. The next connection then decides.
+    if (isDialed && permanentRejectionCodes.has(error.code) && !connection.hasOutlivedKeys)
       this.#rejections.set(link.peer, { error, atMs: this.clock.monotonicMs() })
     // Throttle this warning per peer. Unauthenticated peers share one throttle key, because they can invent
     // ids.

@@ -85,10 +85,11 @@ describe('the admin order list', () => {
     expect(await notes('q=ir')).toEqual(['third', 'first'])
     expect(await notes('from=2026-01-02')).toEqual(['third', 'second'])
     expect(await notes('to=2026-01-02')).toEqual(['first'])
-    expect(await notes('from=2026-01-01T13:00:00%2B02:00&to=2026-01-02T12:00:00.001Z')).toEqual([
-      'second',
-      'first',
-    ])
+    const secondMs = Date.parse(String((await find('number=S-000002')).json['items']![0]!['createdAt']))
+    const notesBefore = (atMs: number) =>
+      notes(`from=2026-01-01T13:00:00%2B02:00&to=${new Date(atMs).toISOString()}`)
+    expect(await notesBefore(secondMs)).toEqual(['first'])
+    expect(await notesBefore(secondMs + 1)).toEqual(['second', 'first'])
     expect(await notes('status=shipped')).toEqual([])
     for (const query of [
       'from=yesterday',

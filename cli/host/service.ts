@@ -20,6 +20,8 @@ import { toLocalUrl } from './settings-file.ts'
  * error message.
  */
 const certificateTimeoutMs = 120_000
+/** Up to this age, a process that does not respond counts as starting. A busy host loads the code slowly. */
+const startingAgeMsMax = 120_000
 /** How long to wait for a ready node to open its public ports, which takes a moment. */
 const openTimeoutMs = 5_000
 /**
@@ -52,9 +54,8 @@ export async function fetchOwnStatus({ machine, settings }: Host): Promise<Clust
   const url = toLocalUrl(machine.readRunningSettings() ?? settings)
   const isStarted = async (): Promise<boolean> =>
     (await tryFetch(`${url}/healthz`)) !== null || machine.readRunningSettings() === null
-  return (await waitUntil(isStarted, startTimeoutMs, slowPollIntervalMs))
-    ? await fetchClusterStatus(url)
-    : null
+  const timeoutMs = Math.max(startTimeoutMs, machine.readStartMs() + startingAgeMsMax - Date.now())
+  return (await waitUntil(isStarted, timeoutMs, slowPollIntervalMs)) ? await fetchClusterStatus(url) : null
 }
 
 /**
@@ -63,9 +64,10 @@ export async function fetchOwnStatus({ machine, settings }: Host): Promise<Clust
  */
 export async function fetchStatusAfterStart(host: Host): Promise<ClusterView | null> {
   const hasStoppedWaiting = (view: ClusterView | null): boolean => view?.condition.state !== 'waiting'
+  // Read the uptime first, so that a slow start doesn't use up the time for the election.
+  const uptimeMs = Date.now() - host.machine.readStartMs()
   const first = await fetchOwnStatus(host)
   if (hasStoppedWaiting(first)) return first
-  const uptimeMs = Date.now() - host.machine.readStartMs()
   return await poll(
     () => fetchOwnStatus(host),
     hasStoppedWaiting,
